@@ -39,7 +39,7 @@ application: build ## watch an ordinary test reveal three races in a shop for ti
 	@echo; echo "The same shop, which now checks each rule inside its transaction:"
 	$(BIN) program examples/services/boxoffice --env REPAIRED=1
 
-service: build ## watch two copies of a service spend the same money, and then the repaired service pass
+service: build ## watch two replicas of a service spend the same money, and then the repaired service pass
 	$(GO) build -o bin/ ./examples/services/wallet
 	$(BIN) program --backend etcd --request 'POST /debit/70' -- bin/wallet -listen 127.0.0.1:{port1} -etcd {address}; test $$? = 1
 	@echo; echo "The same service, which now reads the balance under its lock:"
@@ -55,7 +55,7 @@ compose: servers build ## watch a service from a compose file fail, and then the
 	@$(WITH_ENGINE) echo "$(DEBIT)"; status=0; $(DEBIT) || status=$$?; test $$status = 1; \
 	echo; echo "The same service, which now checks the balance in its write:"; REPAIRED=1 $(DEBIT)
 
-program: build ## watch two copies of a daemon work at once, and then the corrected daemon pass
+program: build ## watch two replicas of a daemon work at once, and then the corrected daemon pass
 	$(GO) build -o bin/ ./examples/programs/scheduler
 	$(BIN) program --backend etcd --ttl 2s --work 'sent reminder' -- bin/scheduler {address}; test $$? = 1
 	@echo; echo "The same daemon, which now confirms its lease before each piece of work:"

@@ -169,7 +169,7 @@ runs:
         else
           command=(run "${scenarios[@]}")
           if [ "$SCENARIOS" = "no-fault gc-pause" ]; then
-            echo "::notice title=lockcheck::The default scenarios only demonstrate lockcheck: in gc-pause, even a correct lock lets a frozen holder write. To gate a change, set scenarios: ci"
+            echo "::notice title=lockcheck::The default scenarios only demonstrate lockcheck: in gc-pause, even a correct lock lets a paused holder write. To gate a change, set scenarios: ci"
           fi
           [ -n "$BACKEND$LIBRARY" ] || BACKEND=redis
           [ -z "$BACKEND" ] || command+=(--backend "$BACKEND")

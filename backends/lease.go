@@ -165,7 +165,7 @@ func Poll(ctx context.Context, wait time.Duration, try func(context.Context) (Gr
 // no effect, so the caller must release the lock before it returns the error.
 func TooLate(asked time.Time, ttl time.Duration) error {
 	if took := time.Since(asked); took >= ttl {
-		return Failed(fmt.Errorf("the answer took %v, and the lease is only %v: too late to rely on it", took.Round(time.Millisecond), ttl))
+		return Failed(fmt.Errorf("the response took %v, and the lease is only %v: too late to rely on it", took.Round(time.Millisecond), ttl))
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ type definition struct {
 func definitions() []definition {
 	return []definition{
 		{Info{Mutex, "at any moment, at most one client believes that it holds the lock"}, "a client can go on working after it lost the lock",
-			"a holder that is frozen, cut off or late cannot know in time that its lock is gone", false, (*results).mutexVerdict},
+			"a holder that is paused, partitioned or late cannot know in time that its lock is gone", false, (*results).mutexVerdict},
 		{Info{Lease, "the lock server grants the lock to another client only after the holder has released it or the holder's lease has expired"}, "two clients can be granted the lock at once",
 			"a server that loses its data or its clock forgets who holds the lock", true, (*results).leaseVerdict},
 		{Info{Token, "each time the lock is granted, its fencing token is higher than all earlier tokens"}, "fencing tokens cannot tell old grants from new ones",
@@ -104,7 +104,7 @@ func PropertyNames() []string {
 func Codes() []Info {
 	return []Info{
 		{Late, "a client still believed that it held the lock more than a second after its lease had expired. Nothing had told the client that the lock was lost"},
-		{Ghost, "the lock server granted the lock, but the client never learned of the grant. The client's acquire got no answer, or reported a refusal"},
+		{Ghost, "the lock server granted the lock, but the client never learned of the grant. The client's acquire got no response, or reported a refusal"},
 		{Stuck, "a client was refused a free lock. The lock had been free for longer than the property `liveness` allows"},
 		{False, "the result of an operation contradicts what the lock server did. For example, a release reported success, but the server still showed the client as the holder"},
 		{Lost, "a client lost the lock before it released it"},
@@ -112,7 +112,7 @@ func Codes() []Info {
 		{Rejected, "the protected data store rejected a client's write, although no newer holder had written to the store yet"},
 		{Workload, "a client wrote to the resource without holding the lock. That is a mistake in the test, not in the lock"},
 		{LateRelease, "a release reported success, although the client had already lost or released the lock. Nothing shows that this release freed another client's lock"},
-		{Unreleased, "a release got no answer, and the lock server still showed the client as the holder"},
+		{Unreleased, "a release got no response, and the lock server still showed the client as the holder"},
 		{HalfDone, "a fault stopped a service's request after some of its writes. This note appears only in runs that earlier releases stored. A new test reports such a request as a violation of `state`, of the kind `half-done`"},
 		{HarmlessRepeat, "in the test of a service, identical concurrent `DELETE` or `PUT` requests all reported success. This did no harm, because the final data was the same as if the requests had run one after another"},
 		{GaveWay, "in the test of a service, a request could not get its lock, so the service answered with an error"},

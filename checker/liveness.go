@@ -118,8 +118,8 @@ func (k *lock) describeCall(w *window) (why, story string) {
 	says := k.Errors[w.Op.Error]
 	switch w.cause {
 	case CallHangs:
-		why = fmt.Sprintf("%s's %s of %s had no answer at %s, although its own limit and all faults had ended at %s", who, call, k.name(), to, from)
-		return why, fmt.Sprintf("%s's %s still had no answer %s after its own limit and all faults had ended", who, call, long)
+		why = fmt.Sprintf("%s's %s of %s had no response at %s, although its own limit and all faults had ended at %s", who, call, k.name(), to, from)
+		return why, fmt.Sprintf("%s's %s still had no response %s after its own limit and all faults had ended", who, call, long)
 	case HolderRefused:
 		why = fmt.Sprintf("%s could not %s %s at %s, although its lease had begun at %s at the earliest, and nothing had disturbed it", who, call, k.name(), to, from)
 		story = fmt.Sprintf("%s could not %s its lock, at most %s into its lease and without any fault", who, call, long)

@@ -157,16 +157,16 @@ func (c crowd) overlapWhy(o excuse.Outcome, cause string) string {
 	case c.freedByInnerRelease(o.Hold):
 		return seen + "; in between, " + earlier + " had released only a nested acquire"
 	case cause == LeaseOver && a.Lease == 0:
-		return fmt.Sprintf("%s. Either %s's grant, which had no lease, had ended, or the answer to %s came after the lease in it had ended", seen, earlier, later)
+		return fmt.Sprintf("%s. Either %s's grant, which had no lease, had ended, or the response to %s came after the lease in it had ended", seen, earlier, later)
 	case a.Lease == 0:
 		return seen + "; the grant had no lease, so the service either granted the lock twice, or had ended " + earlier + "'s session"
 	case c.breaksLease():
 		return fmt.Sprintf("%s; %s's lease was valid until at least %s: the service broke its promise", seen, earlier, formatMillis(c.HeldUntil(c.Lock, o.Hold)))
 	case cause == LateAnswer:
-		return fmt.Sprintf("%s heard only at %s that it had been granted %s. Its lease had ended by then, and %s had held the lock since %s: %[1]s relied on an answer that came too late, the service kept its promise",
+		return fmt.Sprintf("%s heard only at %s that it had been granted %s. Its lease had ended by then, and %s had held the lock since %s: %[1]s relied on a response that came too late, the service kept its promise",
 			later, formatMillis(c.time()), c.name(), earlier, formatMillis(a.Confirmed))
 	case cause == LeaseOver:
-		return fmt.Sprintf("%s. Either %s outlived its lease, or the answer to %s came after the lease in it had ended: the service kept its promise", seen, earlier, later)
+		return fmt.Sprintf("%s. Either %s outlived its lease, or the response to %s came after the lease in it had ended: the service kept its promise", seen, earlier, later)
 	}
 	return fmt.Sprintf("%s; %s's lease had ended by then: the client outlived its lease, the service kept its promise", seen, earlier)
 }
@@ -226,7 +226,7 @@ func (k *lock) describeExpiredGrant(o *excuse.Outcome) *violation {
 		v.cause = ExpiredGrant
 		limit = "its own deadline"
 	}
-	v.why = fmt.Sprintf("%s accepted a grant of %s at %s, although a fault had held the answer back until after the end of %s", who, k.name(), formatMillis(o.To), limit)
+	v.why = fmt.Sprintf("%s accepted a grant of %s at %s, although a fault had delayed the response until after the end of %s", who, k.name(), formatMillis(o.To), limit)
 	v.story = fmt.Sprintf("%s was told that it had the lock at least %s after the grant had ended", who, formatMillis(o.To-o.From))
 	v.witness = k.lateGrantWitness(v.why, o)
 	return v

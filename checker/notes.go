@@ -126,7 +126,7 @@ func (k *lock) noteGhosts(f *findingSet) {
 		acquire := k.Op(g.Acquire)
 		release := k.Op(g.Release)
 		events := slices.Concat(operationEvents(acquire), operationEvents(release))
-		told := "got no answer to its acquire of"
+		told := "got no response to its acquire of"
 		if acquire.Outcome == history.Failed {
 			told = "was told that it did not get"
 			f.add(False, events, func() string {

@@ -61,7 +61,7 @@ func observed(h *history.History) []Finding {
 		switch {
 		case op.Kind == history.KindAcquire && op.Outcome == history.Unknown:
 			f.add(Ghost, events, func() string {
-				return fmt.Sprintf("%s got no answer to its acquire of %s at %s, yet the service had granted it: it showed %s as the holder at %s", who, lock, formatMillis(op.Call), who, formatMillis(e.Time))
+				return fmt.Sprintf("%s got no response to its acquire of %s at %s, yet the service had granted it: it showed %s as the holder at %s", who, lock, formatMillis(op.Call), who, formatMillis(e.Time))
 			})
 		case op.Kind == history.KindAcquire && op.Outcome == history.Failed:
 			f.add(False, events, func() string {
@@ -69,7 +69,7 @@ func observed(h *history.History) []Finding {
 			})
 		case op.Kind == history.KindRelease && op.Outcome == history.Unknown:
 			f.add(Unreleased, events, func() string {
-				return fmt.Sprintf("%s got no answer to its release of %s at %s, and the service still showed it as the holder at %s", who, lock, formatMillis(op.Call), formatMillis(e.Time))
+				return fmt.Sprintf("%s got no response to its release of %s at %s, and the service still showed it as the holder at %s", who, lock, formatMillis(op.Call), formatMillis(e.Time))
 			})
 		case op.Kind == history.KindRelease && op.Outcome == history.Done:
 			f.add(False, events, func() string {

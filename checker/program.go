@@ -37,7 +37,7 @@ func checkProgram(l *worklog.Log, o Options) *Report {
 	state := judgeCheck(State, l.Invariant, "no invariant was checked", "the invariant holds")
 	recovered := "a later run succeeded"
 	if !l.Once {
-		recovered = "a copy worked in the end"
+		recovered = "a replica worked in the end"
 	}
 	liveness := judgeCheck(Liveness, l.Recovery, "no later run was tried", recovered)
 	if state.Verdict == Violated {
@@ -76,10 +76,10 @@ func judgeCheck(property string, c *worklog.Check, missing, held string) Propert
 }
 
 func judgeOverlaps(l *worklog.Log, options Options) Property {
-	p := Property{Name: Mutex, Convention: programConvention, Verdict: Held, Why: "no two copies worked at the same time"}
+	p := Property{Name: Mutex, Convention: programConvention, Verdict: Held, Why: "no two replicas worked at the same time"}
 	if !slices.ContainsFunc(l.Stretches, func(s worklog.Stretch) bool { return s.From < s.To }) {
 		p.Verdict = NotApplicable
-		p.Why = "nothing showed when a copy worked"
+		p.Why = "nothing showed when a replica worked"
 	}
 	for _, o := range l.Overlaps() {
 		switch {
@@ -116,7 +116,7 @@ func describeOverlap(l *worklog.Log, o worklog.Overlap) (cause, story string) {
 	both := fmt.Sprintf("%s and %s both worked for at least %v", min(a, b), max(a, b), rounded(o.To-o.From))
 	switch f := l.Fault; {
 	case o.Faulted && f.Kind == worklog.Freeze:
-		return causeUnder(f.Kind), fmt.Sprintf("with %s, the other copy took over, and %s went on working for at least %v after it woke up", l.Situation(), f.On, rounded(o.WentOn-f.To))
+		return causeUnder(f.Kind), fmt.Sprintf("with %s, the other replica took over, and %s went on working for at least %v after it woke up", l.Situation(), f.On, rounded(o.WentOn-f.To))
 	case o.Faulted:
 		return causeUnder(f.Kind), fmt.Sprintf("with %s, %s", l.Situation(), both)
 	case l.Leased && o.Later.First-o.Earlier.First > int64(l.Lease)*3/4:
@@ -134,7 +134,7 @@ func rounded(ns int64) time.Duration {
 	return time.Duration(ns).Truncate(100 * time.Millisecond)
 }
 
-var programTitles = map[string]string{Mutex: "Two copies worked at once", State: "Invariant broken", Liveness: "No later run succeeds"}
+var programTitles = map[string]string{Mutex: "Two replicas worked at once", State: "Invariant broken", Liveness: "No later run succeeds"}
 
 const stopInTime = "Stop the work, and that of all child processes, as soon as a renewal is refused, the connection of the lock ends, or a lease has passed without a confirmed renewal."
 
@@ -152,22 +152,22 @@ func diagnoseProgram(p *Property) (reason, advice string) {
 	case p.Cause == secondRun:
 		return "The job repeats work that it has done.", ""
 	case p.Cause == withoutFaults:
-		return "The lock does not keep the copies apart for all of their work.", "Take one lock before the first read, and keep it until the last write is committed."
+		return "The lock does not keep the replicas apart for all of their work.", "Take one lock before the first read, and keep it until the last write is committed."
 	case under(worklog.Overtaking):
-		return "The other copy got in while a request was on its way, before the lock was taken or after it had ended.", "Check and take the lock in one command, before the first read. " + fenceTheData
+		return "The other replica got in while a request was on its way, before the lock was taken or after it had ended.", "Check and take the lock in one command, before the first read. " + fenceTheData
 	case under(worklog.Restart, worklog.Failover):
 		return "The server forgot the lock and granted it again, while its holder went on.", stopInTime + " " + fenceTheData
 	case signalled && p.Name == State:
-		return "The work was stopped halfway, and the next copy did not go on from there.", "Commit the work in one transaction with the record that it is done, or make each step safe to repeat."
+		return "The work was stopped halfway, and the next replica did not go on from there.", "Commit the work in one transaction with the record that it is done, or make each step safe to repeat."
 	case signalled:
 		return "The lock ended before the work did.", stopInTime
 	}
-	return "A copy went on after it had lost the lock.", fenceTheData
+	return "A replica went on after it had lost the lock.", fenceTheData
 }
 
 // programAdvice replaces that repair where the situation tells more.
 var programAdvice = map[string]string{
-	identify(Mutex, withoutFaults):                 "Let all copies take the same lock before they work.",
+	identify(Mutex, withoutFaults):                 "Let all replicas take the same lock before they work.",
 	identify(Mutex, OutlivedLease):                 "Renew the lease while the work goes on, and stop the work if that fails.",
 	identify(Mutex, causeUnder(worklog.Cut)):       stopInTime,
 	identify(Mutex, causeUnder(worklog.Reset)):     stopInTime,

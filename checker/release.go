@@ -42,7 +42,7 @@ func (k *lock) describeForeignRelease(wrong *find.Violation) *violation {
 	} else {
 		answer := "answered ok"
 		if op.Outcome == history.Unknown {
-			answer = "which got no answer"
+			answer = "which got no response"
 		}
 		v.why = fmt.Sprintf("a release of %s by %s at %s, %s, took away the lock that %s had held since %s: %s got it at %s",
 			k.name(), who, formatMillis(op.Call), answer, victim, since, k.owner(wrong.Rival), formatMillis(k.Holds[wrong.Rival].Confirmed))

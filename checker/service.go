@@ -24,10 +24,10 @@ type verdictWords struct{ damaged, stuck, failed, sound, live string }
 
 // serviceWords has the words by convention. docs/reference/services.md and docs/reference/workers.md define these verdicts.
 var serviceWords = map[string]verdictWords{
-	"service/1":   {"No serial run ends like this", "No later request succeeds", "A request fails beside another", "the answers and the data are those of a serial run", "a later request succeeded"},
+	"service/1":   {"No serial run ends like this", "No later request succeeds", "A request fails beside another", "the responses and the data are those of a serial run", "a later request succeeded"},
 	"job/1":       {"No serial run ends like this", "No later run succeeds", "A run fails beside another", "the data is that of a serial run", "a later run succeeded"},
 	"worker/1":    {"No undisturbed worker ends like this", "Nobody finishes the item", "A worker fails beside another", "each item had the effect of one run", "each item was finished"},
-	"scheduler/1": {"A tick had its effect twice", "The ticks stop", "A copy fails beside another", "no tick had its effect twice", "the ticks went on"},
+	"scheduler/1": {"A tick had its effect twice", "The ticks stop", "A replica fails beside another", "no tick had its effect twice", "the ticks went on"},
 }
 
 func (w verdictWords) title(p *Property) string {

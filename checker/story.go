@@ -43,7 +43,7 @@ var causeTitles = map[string]string{
 	EndlessErrors: "Endless errors",
 	KeptAtExit:    "Lock not released at shutdown",
 	ReaderRefused: "Reader kept out",
-	HeldWhileCut:  "Cut-off holder did not stop",
+	HeldWhileCut:  "Partitioned holder did not stop",
 	UsedUp:        "Lease used up by waiting",
 	NotReleased:   "Lock not freed by its release",
 	KeptForDead:   "Dead holder kept the lock",
@@ -91,15 +91,15 @@ var reasonFor = map[string]string{
 // advice has a repair only for the causes that tell it by themselves. For the others, the commands of the
 // clients must show what went wrong.
 var advice = map[string]string{
-	LateAnswer:    "Measure the lease from the time of the request, and ignore a grant whose answer comes after the lease has ended.",
+	LateAnswer:    "Measure the lease from the time of the request, and ignore a grant whose response comes after the lease has ended.",
 	LateDeadline:  "Count the deadline from the time of the request, and subtract an allowance for clock drift.",
 	UnnoticedLoss: "End the hold when a renewal is refused, when the session ends, or when a lease has passed without a confirmed renewal. Never take a lost lock again in the background.",
-	ExpiredGrant:  "Read the clock when the answer comes. If the deadline has passed, release the lock and report that the acquire failed.",
+	ExpiredGrant:  "Read the clock when the response comes. If the deadline has passed, release the lock and report that the acquire failed.",
 	HeldWhileCut:  "Keep a deadline on the client: one lease after the last confirmed renewal was sent, less a margin. Report the loss then, even if a request still hangs.",
 	UsedUp:        "Give a waiter a whole lease when it gets the lock, or renew the lease before the acquire returns.",
 	InnerRelease:  "Count the acquires of the holder, and free the lock only at the last release.",
 	KeptForDead:   "Give each holder its own expiry, and let an acquire or a renewal extend only that of its own client.",
-	KeptAtExit:    "Release all locks before the client ends, and wait for the answers.",
+	KeptAtExit:    "Release all locks before the client ends, and wait for the responses.",
 	NotRecovered:  "After a request has failed, forget what the client has concluded from it, and ask the servers again.",
 	CallHangs:     "Give every wait and every retry inside the call a deadline of less than 15 s, also the wait for a connection from a pool.",
 	Crashed:       "Catch every error in the library's timers and background tasks. Try again while the lease lasts, and otherwise tell the holder that the lock is lost.",

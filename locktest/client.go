@@ -70,7 +70,7 @@ func role() *clientProcess {
 		err = unix.Dup2(2, 1)
 	}
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "locktest: keep standard output for answers:", err)
+		fmt.Fprintln(os.Stderr, "locktest: keep standard output for responses:", err)
 		os.Exit(1)
 	}
 	p.out = os.NewFile(uintptr(out), "answers")

@@ -16,7 +16,7 @@ func init() {
 	Register(Kind{
 		Name:    "pause",
 		Virtual: true,
-		Summary: "freeze processes or containers, as a long garbage collection or a suspended machine does. lockcheck uses `SIGSTOP` for a process, and the cgroup freezer for a container",
+		Summary: "pause processes or containers, as a long garbage collection or a suspended machine does. lockcheck uses `SIGSTOP` for a process, and the cgroup freezer for a container",
 		New:     func(map[string]string) (Fault, error) { return &pause{}, nil },
 		Random: func(d Draw) ([]string, map[string]string) {
 			target := d.HolderOrServer(0.2)
@@ -26,7 +26,7 @@ func init() {
 			return []string{target}, nil
 		},
 		AtMessage: &AtMessage{
-			Describe: func(m Message) string { return fmt.Sprintf("%s frozen for %v", m.Client, m.For) },
+			Describe: func(m Message) string { return fmt.Sprintf("%s paused for %v", m.Client, m.For) },
 			Holds:    true, // as if the client had not sent or read the message yet
 		},
 		FreezesClients: true,

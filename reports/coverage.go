@@ -18,11 +18,11 @@ type Coverage struct {
 	Unconfirmed int `json:"unconfirmed,omitempty" jsonschema:"stories with a violation that the machine may explain, and that new processes did not show"`
 	Stopped     int `json:"stopped,omitempty" jsonschema:"further stories that could not end, because virtual time stood still"`
 
-	Planned     int            `json:"planned" jsonschema:"pairs of situation and move in the plan"`
+	Planned     int            `json:"planned" jsonschema:"pairs of state and move in the plan"`
 	Covered     int            `json:"covered" jsonschema:"planned pairs that were tested"`
 	Missing     map[string]int `json:"missing,omitempty" jsonschema:"planned pairs that were not tested, by move"`
 	Unreachable int            `json:"unreachable,omitempty" jsonschema:"further pairs of an ideal lock, which did not come about with this one"`
-	Beyond      int            `json:"beyond,omitempty" jsonschema:"pairs in more unusual situations, for which the budget left time"`
+	Beyond      int            `json:"beyond,omitempty" jsonschema:"pairs in more unusual states, for which the budget left time"`
 	Grid        Grid           `json:"-"` // Planned and Covered, by move
 	ByStory     bool           `json:"-"` // the plan is that of a program: it counts stories, not pairs
 
@@ -39,7 +39,7 @@ type Coverage struct {
 	Violations []string `json:"violations,omitempty" jsonschema:"violations that count, known ones included, as property: cause, and for a lock as property: cause (deciding call)"`
 	Doubt      string   `json:"doubt,omitempty" jsonschema:"the first violation that was not confirmed"`
 	Refuted    []string `json:"refuted,omitempty" jsonschema:"failures that a replay at the production lease has refuted; their stories count as passed"`
-	Timeouts   []string `json:"timeouts,omitempty" jsonschema:"what the client did when a call got no answer, and after how long"`
+	Timeouts   []string `json:"timeouts,omitempty" jsonschema:"what the client did when a call got no response, and after how long"`
 	Vanished   string   `json:"vanished,omitempty" jsonschema:"how long the lock stayed taken after the host of a client had vanished, and what bounds that"`
 	Waiting    string   `json:"waiting,omitempty" jsonschema:"how quickly a waiter got a released lock, and how many calls a second it sent"`
 	Notes      []string `json:"notes,omitempty" jsonschema:"habits of the lock that violate nothing, but may harm a deployment"`
@@ -85,7 +85,7 @@ func (c Coverage) Unit() string {
 	if c.ByStory {
 		return "stories"
 	}
-	return "pairs of situation and move"
+	return "pairs of state and move"
 }
 
 // String says how many stories covered how much, with a further line for each reservation.
@@ -101,7 +101,7 @@ func (c Coverage) String() string {
 	if c.Beyond > 0 && c.ByStory {
 		text += fmt.Sprintf(", and %d more", c.Beyond)
 	} else if c.Beyond > 0 {
-		text += fmt.Sprintf(", and %d in more unusual situations", c.Beyond)
+		text += fmt.Sprintf(", and %d in more unusual states", c.Beyond)
 	}
 	if c.Unreachable > 0 {
 		text += fmt.Sprintf("; %d more did not come about with this lock", c.Unreachable)
@@ -116,7 +116,7 @@ func (c Coverage) String() string {
 		text += "\n" + describeExecuted(c.Files)
 	}
 	if len(c.Timeouts) > 0 {
-		text += "\nWithout an answer, the client " + Printable(strings.Join(c.Timeouts, "; "))
+		text += "\nWithout a response, the client " + Printable(strings.Join(c.Timeouts, "; "))
 	}
 	if c.Vanished != "" {
 		text += "\n" + Printable(c.Vanished)

@@ -31,7 +31,7 @@ type Diagnosis struct {
 type Statement struct {
 	Role      string   `json:"role" jsonschema:"read, write, lock, unlock, commit or call"`
 	Client    string   `json:"client"`
-	Request   string   `json:"request,omitempty" jsonschema:"the request that has sent the call; missing if its copy got different ones"`
+	Request   string   `json:"request,omitempty" jsonschema:"the request that has sent the call; missing if its replica got different ones"`
 	Text      string   `json:"text" jsonschema:"the call without its values; a long one is shortened"`
 	Objects   []string `json:"objects,omitempty" jsonschema:"the tables or keys that the call names"`
 	File      string   `json:"file,omitempty" jsonschema:"relative to the root of the checkout, if it is in there; missing if the line is not known"`
@@ -57,7 +57,7 @@ type TableDifference struct {
 
 // Exchange is a request of a client to the lock's servers, with its answer.
 type Exchange struct {
-	Time    int64  `json:"time_ns" jsonschema:"when the answer came, or else when the request did"`
+	Time    int64  `json:"time_ns" jsonschema:"when the response came, or else when the request did"`
 	Client  string `json:"client"`
 	Server  string `json:"server,omitempty" jsonschema:"only if the clients used several"`
 	Request string `json:"request" jsonschema:"the command, without its values"`

@@ -697,7 +697,7 @@ func (d *diagram) addFault(e history.Event) {
 		d.freezes[fault] = true
 	}
 	if d.freezes[fault] {
-		label = map[history.Type]string{history.OK: "FROZEN", history.Info: "RESUMED"}[e.Type]
+		label = map[history.Type]string{history.OK: "PAUSED", history.Info: "RESUMED"}[e.Type]
 	}
 	switch e.Type {
 	case history.Fail:

@@ -37,7 +37,7 @@ type programDiagram struct {
 func newProgramDiagram(data string, rep *checker.Report, o Options) *programDiagram {
 	o.Resource = data
 	d := &programDiagram{
-		diagram: &diagram{o: o, rep: rep, glyphs: unicodeGlyphs, resourceLane: -1, ofProgram: true, lanes: []string{"copy A", "server", "copy B"}},
+		diagram: &diagram{o: o, rep: rep, glyphs: unicodeGlyphs, resourceLane: -1, ofProgram: true, lanes: []string{"replica A", "server", "replica B"}},
 		lane:    map[string]int{"A": 0, "B": 2},
 	}
 	if o.ASCII {
@@ -152,7 +152,7 @@ func (d *programDiagram) addRequests() {
 		if q.HeldUntil != 0 && d.log.Fault != nil {
 			m.style = cold
 			if worklog.Lasts(d.log.Fault.Kind) {
-				d.note(q.Time, q.Copy, cold, "held back: "+q.Name, "held: "+q.Name)
+				d.note(q.Time, q.Copy, cold, "delayed: "+q.Name, "held: "+q.Name)
 				m.time = q.HeldUntil
 			}
 			m.request = false
@@ -167,8 +167,11 @@ func (d *programDiagram) addFault() {
 		return
 	}
 	begins, ends := strings.ToUpper(worklog.FaultWord(f.Kind)), "connected again"
-	if f.Kind == worklog.Freeze {
-		begins, ends = "FROZEN", "RESUMED"
+	switch f.Kind {
+	case worklog.Freeze:
+		begins, ends = "PAUSED", "RESUMED"
+	case worklog.Cut:
+		begins = "PARTITIONED"
 	}
 	d.note(f.From, f.On, cold, begins)
 	if worklog.Lasts(f.Kind) && f.To != history.Never {

@@ -29,7 +29,7 @@ func buildServiceDiagram(l *servicelog.Log, rep *checker.Report, o Options) *dia
 	}
 	for _, r := range l.Requests {
 		d.wideNote(r.Sent, r.Copy, plain, l.Label(r.Index))
-		if word := map[servicelog.Kind]string{servicelog.Service: "answer: ", servicelog.Job: "ends: "}[l.Kind]; word != "" {
+		if word := map[servicelog.Kind]string{servicelog.Service: "response: ", servicelog.Job: "ends: "}[l.Kind]; word != "" {
 			d.wideNote(r.Answered, r.Copy, map[servicelog.Outcome]style{servicelog.Done: good, servicelog.Unknown: cold}[r.Outcome], word+r.String())
 		}
 	}
@@ -105,9 +105,9 @@ func (d serviceDiagram) addCall(c *servicelog.Call) {
 	}
 	if c.HeldUntil != 0 && !d.held[c.Copy] { // later holds only keep the order, or follow from a fault
 		if d.held[c.Copy] = true; c.From() == c.HeldUntil {
-			d.wideNote(c.Sent, c.Copy, cold, "held back: "+c.Short())
+			d.wideNote(c.Sent, c.Copy, cold, "delayed: "+c.Short())
 		} else {
-			d.wideNote(c.Answered, c.Copy, cold, "answer held back: "+c.Short())
+			d.wideNote(c.Answered, c.Copy, cold, "response delayed: "+c.Short())
 		}
 	}
 	if !m.hidden || c.Role != servicelog.Begins { // its COMMIT says enough, and a fold would take a line too

@@ -32,7 +32,7 @@ func (d *diagram) addExchanges(time int64) {
 			arrow = " -> "
 		}
 		m := mark{from: service, to: service, style: faint, wire: true}
-		m.labels = []string{d.o.sanitize(sender + ": " + d.plainEllipses(x.Request)), d.o.sanitize(arrow + cmp.Or(x.Answer, "no answer"))}
+		m.labels = []string{d.o.sanitize(sender + ": " + d.plainEllipses(x.Request)), d.o.sanitize(arrow + cmp.Or(x.Answer, "no response"))}
 		if c := d.clients[x.Client]; c != nil {
 			m.from = c.lane
 		}

@@ -294,7 +294,7 @@ func (d *diagram) drawLegend(w *bufio.Writer, both bool) {
 		means string
 	}{
 		{held, g.lives[holds], one},
-		{froze, g.lives[frozen], "frozen"},
+		{froze, g.lives[frozen], "paused"},
 		{both, g.both, two},
 		{ended, g.expiry, "earliest end of a lease"},
 		{dotted, g.dotted, "outcome unknown"},

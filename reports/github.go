@@ -41,7 +41,7 @@ func GitHubAnnotations(w io.Writer, cases []Case) error {
 			}
 			message := strings.Join(slices.Concat([]string{c.Message}, c.findingLines(), c.repairLines()), "\n")
 			if c.Run != nil && c.Run.Replay != "" {
-				message += "\nAgain: " + Printable(c.Run.Replay)
+				message += "\nReproduce: " + Printable(c.Run.Replay)
 			}
 			fmt.Fprintf(out, "::%s %stitle=%s::%s\n", command, c.annotatedLine(), escapeProperty("lockcheck: "+c.title()), escapeData(message))
 		}

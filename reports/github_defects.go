@@ -72,7 +72,7 @@ func (c Case) repairLines() (lines []string) {
 func writeDefectTables(b *strings.Builder, defects []Defect) {
 	for i, d := range defects {
 		if i == 0 || d.Heading() != defects[i-1].Heading() {
-			fmt.Fprintf(b, "\n### %s\n\n| | harm | takes | request | place |\n|--:|---|---|---|---|\n", d.Heading())
+			fmt.Fprintf(b, "\n### %s\n\n| | harm | trigger | request | place |\n|--:|---|---|---|---|\n", d.Heading())
 		}
 		fmt.Fprintf(b, "| %d | %s | %s | %s | %s |\n", i+1, MarkdownText(d.Harm()), MarkdownText(d.Takes()), MarkdownText(d.Where()), MarkdownText(d.Place()))
 	}

@@ -359,7 +359,7 @@ func TestDiagramOfALongHistoryKeepsTheWitness(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := b.String()
-	for _, want := range []string{"FROZEN", "A's lease ends", "RESUMED", "ACCEPTED (stale)", fmt.Sprintf("… %d operations …", 2*turns-1)} {
+	for _, want := range []string{"PAUSED", "A's lease ends", "RESUMED", "ACCEPTED (stale)", fmt.Sprintf("… %d operations …", 2*turns-1)} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is not in the picture", want)
 		}

@@ -45,12 +45,12 @@ func (c RequestCounts) String() string {
 
 // Phases says how the test of an application has spent its time.
 type Phases struct {
-	StartUp   time.Duration `json:"start_up_ns" jsonschema:"building, starting the servers and the copies, the set-up, and reading the data"`
+	StartUp   time.Duration `json:"start_up_ns" jsonschema:"building, starting the servers and the replicas, the set-up, and reading the data"`
 	Recording time.Duration `json:"recording_ns" jsonschema:"running the application's tests"`
 	Search    time.Duration `json:"search_ns" jsonschema:"sending the recorded requests again, alone and in stories"`
 
 	Parts SearchTimes `json:"search_parts,omitzero" jsonschema:"what the search has spent its time on"`
-	Lanes int         `json:"lanes,omitempty" jsonschema:"the number of sets of servers and copies on which stories were run"`
+	Lanes int         `json:"lanes,omitempty" jsonschema:"the number of sets of servers and replicas on which stories were run"`
 }
 
 // SearchTimes divides the search of an application. No time counts twice. The times of all lanes are added, so with

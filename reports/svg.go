@@ -217,7 +217,7 @@ func (p *picture) drawLegend(y float64) {
 	p.printf(`<rect x="%d" y="%.1f" width="8" height="12" fill="#1f6feb"/>`, svgTime, y-10)
 	p.text(svgTime+14, y, "start", faint, false, one)
 	p.printf(`<rect x="%d" y="%.1f" width="10" height="12" fill="url(#frozen)" stroke="%s"/>`, svgTime+155, y-10, svgStyles[cold])
-	p.text(svgTime+171, y, "start", faint, false, "frozen")
+	p.text(svgTime+171, y, "start", faint, false, "paused")
 	p.printf(`<rect x="%d" y="%.1f" width="18" height="12" fill="%s" fill-opacity="0.3"/>`, svgTime+240, y-10, svgStyles[bad])
 	p.text(svgTime+264, y, "start", faint, false, two)
 }

@@ -123,7 +123,7 @@ func (t *textReport) writeQuote() {
 
 func (t *textReport) writeTakes() {
 	if t.r.Takes != "" {
-		t.writeParagraph("Takes", t.r.Takes)
+		t.writeParagraph("Trigger", t.r.Takes)
 	}
 	if call := t.r.Call(); call != "" {
 		t.writeParagraph("Call", call)
@@ -326,6 +326,6 @@ func (t *textReport) writeFiles() {
 		fmt.Fprintf(t.w, "%-10s%s\n", "Files", t.o.sanitize(t.r.Dir))
 	}
 	if t.r.Replay != "" {
-		fmt.Fprintf(t.w, "%-10s%s\n", "Again", t.o.sanitize(t.r.Replay))
+		fmt.Fprintf(t.w, "%-10s%s\n", "Reproduce", t.o.sanitize(t.r.Replay))
 	}
 }

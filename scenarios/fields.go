@@ -58,14 +58,14 @@ func stepFields(s *Step) []field {
 		{"key", "the name of the lock for this step. The default is the scenario's `key`", false, scalarText(&s.Key)},
 		{"value", "the value that `do: write` writes to the resource", false, scalarText(&s.Value)},
 		{"within", "the time limit of the operation. An acquire waits this long for the lock. With `0s`, the acquire tries only once. The default is `10s`", false, within(&s.Within)},
-		{"queue", "if `true`, the next step begins without waiting for this operation's answer. A later step, such as `{await: A}`, waits for the answer", false, boolean(&s.Queue)},
+		{"queue", "if `true`, the next step begins without waiting for this operation's response. A later step, such as `{await: A}`, waits for the response", false, boolean(&s.Queue)},
 		{"may_fail", "if `true`, this step may fail. Normally, a failed step makes the run inconclusive", false, boolean(&s.MayFail)},
 		{"refused", "if `true`, this acquire or write is expected to be refused. If it succeeds, the run is inconclusive", false, boolean(&s.Refused)},
 		{"fault", "the fault to inject, such as `pause`. The next step begins once lockcheck has confirmed that the fault is in effect", false, text(&s.Fault)},
 		{"on", "the targets of the fault. A target is the name of a client or a server, the word `resource`, or one of the roles `random`, `all`, `clients`, `servers`, `leader`, `primary`, `followers`, `majority` and `minority`", false, names(&s.On, nil)},
 		{"with", "the parameters of the fault, such as `{delay: 200ms}` for `latency`", false, table(&s.With, nil, nil)},
 		{"heal", "the fault to end, such as `pause`. If no step ends a fault, the fault lasts until the last step has finished", false, text(&s.Heal)},
-		{"await", "what the step waits for. If client A began an operation with `queue: true`, `await: A` waits for that operation's answer. `await: pause` waits until an entry of `nemesis` has injected the fault `pause`. If an earlier step injected a partition, `await: partition` waits until that partition has blocked a message. `await: leader` waits until the servers' leader has changed since the last fault. `await: one-holder` waits until at most one client holds the lock, and gives up after one lease", false, text(&s.Await)},
+		{"await", "what the step waits for. If client A began an operation with `queue: true`, `await: A` waits for that operation's response. `await: pause` waits until an entry of `nemesis` has injected the fault `pause`. If an earlier step injected a partition, `await: partition` waits until that partition has blocked a message. `await: leader` waits until the servers' leader has changed since the last fault. `await: one-holder` waits until at most one client holds the lock, and gives up after one lease", false, text(&s.Await)},
 	}
 }
 

@@ -71,7 +71,7 @@ func (m Move) String() string {
 		message += " on " + server
 	}
 	if at.From != "" {
-		message = "the answer to " + message
+		message = "the response to " + message
 	}
 	if at.Error != "" {
 		return fmt.Sprintf("%s (error %s at %s)", text, at.Error, message)

@@ -343,8 +343,8 @@ steps:
 		t.Errorf("Check with a fault that freezes nobody: %v", err)
 	}
 	known.Freezing = known.Faults
-	want := `f.yaml:6: A has been frozen since line 5 and cannot answer: add "queue: true", or heal first
-f.yaml:8: A has been frozen since line 5 and still cannot answer its write: heal first`
+	want := `f.yaml:6: A has been paused since line 5 and cannot answer: add "queue: true", or heal first
+f.yaml:8: A has been paused since line 5 and still cannot answer its write: heal first`
 	if err := s.Check(known); err == nil || err.Error() != want {
 		t.Errorf("Check: %v\nwant %s", err, want)
 	}

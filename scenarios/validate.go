@@ -232,7 +232,7 @@ func (v *validator) do(s *Step) {
 		return
 	}
 	if f := v.frozen(s.Client); f != nil && !s.Queue {
-		v.errorf(s.Line, "%s has been frozen since line %d and cannot answer: add \"queue: true\", or heal first", s.Client, f.Line)
+		v.errorf(s.Line, "%s has been paused since line %d and cannot answer: add \"queue: true\", or heal first", s.Client, f.Line)
 	}
 	switch s.Do {
 	case "acquire":
@@ -284,7 +284,7 @@ func (v *validator) await(s *Step) {
 		return
 	}
 	if f := v.frozen(s.Await); f != nil {
-		v.errorf(s.Line, "%s has been frozen since line %d and still cannot answer its %s: heal first", s.Await, f.Line, q.Do)
+		v.errorf(s.Line, "%s has been paused since line %d and still cannot answer its %s: heal first", s.Await, f.Line, q.Do)
 	}
 	delete(v.queued, s.Await)
 }

@@ -178,10 +178,10 @@ func (v *validator) injection(i *Injection) {
 		v.errorf(i.Line, "unknown client %s%s", quote(i.By), registry.Hint(i.By, v.scenario.Clients))
 	}
 	if i.Answers != 0 && i.When != "acquire" {
-		v.errorf(i.Line, "\"answers\" belongs to an entry with \"when: acquire\": it counts the answers to an acquire")
+		v.errorf(i.Line, "\"answers\" belongs to an entry with \"when: acquire\": it counts the responses to an acquire")
 	}
 	if i.Answers != 0 && !i.After.IsZero() {
-		v.errorf(i.Line, "an entry has \"answers\" or \"after\", not both: answers are held back until the fault is in effect")
+		v.errorf(i.Line, "an entry has \"answers\" or \"after\", not both: responses are delayed until the fault is in effect")
 	}
 	if i.When != "" && i.Nth == 0 {
 		i.Nth = 1

@@ -434,7 +434,7 @@ func (r *run) loseToAnother() (a, b, c *testClient) {
 	a, b, c = all[0], all[1], all[2]
 	r.want(a.acquire(0), history.OK, "the lock is free")
 	a.signal(syscall.SIGSTOP)
-	r.want(b.acquire(patience), history.OK, "A is frozen, so its hold must end")
+	r.want(b.acquire(patience), history.OK, "A is paused, so its hold must end")
 	a.signal(syscall.SIGCONT)
 	if a.can.Can(client.CanNotify) {
 		r.await("loss notice to A", func(e history.Event) bool { return e.Process == "A" && e.F == history.Lost })

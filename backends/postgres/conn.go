@@ -105,7 +105,7 @@ func (c *conn) granted(ctx context.Context, key string) error {
 	}
 	if c.left() <= 0 {
 		c.drop()
-		return errors.New("the answer took so long that the session may have ended")
+		return errors.New("the response took so long that the session may have ended")
 	}
 	c.acquired(key)
 	c.clock = time.AfterFunc(c.left(), c.lose)

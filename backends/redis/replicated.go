@@ -87,7 +87,7 @@ func roleOf(c net.Conn, login *redis.Options) (string, error) {
 			return "", err
 		}
 		if answer, err := r.ReadString('\n'); err != nil || answer[0] != '+' {
-			return "", errors.Join(fmt.Errorf("the answer to AUTH is %q", strings.TrimSpace(answer)), err)
+			return "", errors.Join(fmt.Errorf("the response to AUTH is %q", strings.TrimSpace(answer)), err)
 		}
 	}
 	if err := send(c, "INFO", "replication"); err != nil {
@@ -96,22 +96,22 @@ func roleOf(c net.Conn, login *redis.Options) (string, error) {
 	// The answer is a bulk string, and nothing follows it.
 	var length int
 	if _, err := fmt.Fscanf(r, "$%d\r\n", &length); err != nil {
-		return "", fmt.Errorf("answer to INFO: %w", err)
+		return "", fmt.Errorf("response to INFO: %w", err)
 	}
 	const most = 1 << 16
 	if length < 0 || length > most {
-		return "", fmt.Errorf("the answer to INFO has %d bytes", length)
+		return "", fmt.Errorf("the response to INFO has %d bytes", length)
 	}
 	text := make([]byte, length+len("\r\n"))
 	if _, err := io.ReadFull(r, text); err != nil {
-		return "", fmt.Errorf("answer to INFO: %w", err)
+		return "", fmt.Errorf("response to INFO: %w", err)
 	}
 	for line := range strings.Lines(string(text)) {
 		if role, ok := strings.CutPrefix(strings.TrimSpace(line), "role:"); ok {
 			return role, c.SetDeadline(time.Time{})
 		}
 	}
-	return "", errors.New("the answer to INFO contains no role")
+	return "", errors.New("the response to INFO contains no role")
 }
 
 // send writes a command.

@@ -136,7 +136,7 @@ leader election, Patroni, ShedLock, Curator and Vault need no flag. For other lo
 	}
 	f.add(c)
 	f.addFormat(c)
-	c.Flags().StringSliceVar(&gate, "gate", nil, "fail only if one of these properties is violated, such as 'mutex' or 'fence'. The default is the --gate of the recorded run. If that run had no --gate, lockcheck checks all properties, but ignores unavoidable violations, as when a frozen holder outlives its lease")
+	c.Flags().StringSliceVar(&gate, "gate", nil, "fail only if one of these properties is violated, such as 'mutex' or 'fence'. The default is the --gate of the recorded run. If that run had no --gate, lockcheck checks all properties, but ignores unavoidable violations, as when a paused holder outlives its lease")
 	c.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
 	return c
 }

@@ -36,7 +36,7 @@ func TestComposeWorkerShipsACancelledOrder(t *testing.T) {
 func TestComposeServiceBehindTheOneUnderTest(t *testing.T) {
 	m := teamWith(t, "inventory", "PYTHON")
 	args := briefly("compose.yaml", "--service", "shop", "--request", "POST /orders")
-	m.program(t, exitViolation, `inventory takes part.*with inventory held back at \[UPDATE stock.*orders has 2 added rows instead of 1.*Cause No lock.* inventory's .SELECT units FROM stock`, args...)
+	m.program(t, exitViolation, `inventory takes part.*with inventory delayed at \[UPDATE stock.*orders has 2 added rows instead of 1.*Cause No lock.* inventory's .SELECT units FROM stock`, args...)
 	m.with("REPAIRED=1").program(t, exitOK, `Ran all \d+ planned stories.*Passed\.`, args...)
 }
 
@@ -56,6 +56,6 @@ func TestATimerInsideACopyLosesUsage(t *testing.T) {
 		m.write(t, filepath.Join("repaired", name), repair.Replace(string(text)))
 	}
 	m.expect(t, lockcheck(t, "program", "b09-sweeper", "--fail-fast"), exitViolation,
-		`meters.billed is 10 instead of 20.*Takes no fault.*Cause No lock: nothing keeps B out between A's .SELECT id, pending FROM meters.* \S*app.py:10 .* \S*app.py:11`)
+		`meters.billed is 10 instead of 20.*Trigger no fault.*Cause No lock: nothing keeps B out between A's .SELECT id, pending FROM meters.* \S*app.py:10 .* \S*app.py:11`)
 	m.expect(t, lockcheck(t, "program", "repaired/b09-sweeper"), exitOK, `Ran all \d+ planned stories.*Passed\.`)
 }

@@ -137,7 +137,7 @@ func TestComposeExample(t *testing.T) {
 			t.Fatal(err)
 		}
 		out := m.with("LOCKCHECK="+lockcheck(t).Path, "PROGRAM=compose.yaml", "REQUESTS="+debit).expect(t, exec.Command("bash", "-eo", "pipefail", "-c", script),
-			exitViolation, `wallet under test: two copies, on port 8080.*balance is -40 instead of 30.*Cause Read before the lock.* service.go:\d+`)
+			exitViolation, `wallet under test: two replicas, on port 8080.*balance is -40 instead of 30.*Cause Read before the lock.* service.go:\d+`)
 		run := regexp.MustCompile(`lockcheck replay (\S+)`).FindStringSubmatch(out)[1]
 		m.expect(t, lockcheck(t, "replay", run), exitOK, `returned in 1 of 1 runs`)
 	})
@@ -228,7 +228,7 @@ func TestComposeLeavesTheDevelopersStackAlone(t *testing.T) {
 		defer database.Close()
 		at := database.Addr().(*net.TCPAddr)
 		disguised := fmt.Sprintf("DATABASE_URL=postgres:///postgres?%%68ost=%s&port=%d", at.IP, at.Port) // like an address in a file of the image
-		m.program(t, exitInconclusive, "copy A connects to "+at.String()+", which is outside the project", "--request", debit, "--env", disguised)
+		m.program(t, exitInconclusive, "replica A connects to "+at.String()+", which is outside the project", "--request", debit, "--env", disguised)
 		m.with(disguised).program(t, exitInconclusive, "the service migrate connects to "+at.String(), "--request", debit)
 		_ = database.SetDeadline(time.Now().Add(time.Second))
 		if _, err := database.Accept(); err == nil {
@@ -286,7 +286,7 @@ func TestComposeErrorsShowTheLog(t *testing.T) {
 		"missing image":     {app: "image: " + registry.Listener.Addr().String() + "/shop", want: `the image \S+/shop of the service app is missing .* From compose.log: .*not found`},
 		"failed build":      {app: "build: .", want: `the image of the service app cannot be built: .* From compose.log: .*lost.jar.* The whole log is in \S+compose.log`},
 		"unhealthy service": {app: app + ", depends_on: {other: {condition: service_healthy}}", other: app + sick, want: `the service other is not healthy \(its check says: no index\).* warming up`},
-		"unhealthy copy":    {app: app + sick, want: `copy A of the service app is not healthy \(its check says: no index\).* warming up`},
+		"unhealthy replica":    {app: app + sick, want: `replica A of the service app is not healthy \(its check says: no index\).* warming up`},
 		"failed migration": {
 			app: app + ", depends_on: {other: {condition: service_completed_successfully}}", other: image + ", command: sh -c 'echo no such table; exit 3'",
 			want: `the service other has ended with status 3.* From \S+service-other.log: 1 \| no such table`,

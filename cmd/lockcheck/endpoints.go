@@ -27,7 +27,7 @@ func (e *endpointFlags) add(c *cobra.Command, usage string) {
 }
 
 func (f *runFlags) addEndpoints(c *cobra.Command) {
-	f.endpoints.add(c, "URLs of running servers to test on, so that lockcheck starts none. lockcheck may freeze clients and cut their connections, but it never stops or changes these servers. If lockcheck has no backend for your kind of server, give --client and leave out --backend")
+	f.endpoints.add(c, "URLs of running servers to test on, so that lockcheck starts none. lockcheck may pause clients and disturb their connections, but it never stops or changes these servers. If lockcheck has no backend for your kind of server, give --client and leave out --backend")
 	for _, other := range []string{"bin", "nodes", "runtime", "versions", custom.Field, custom.URLFlag} {
 		c.MarkFlagsMutuallyExclusive("endpoints", other)
 	}

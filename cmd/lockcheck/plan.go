@@ -78,7 +78,7 @@ func (f *runFlags) addResults(c *cobra.Command) {
 	fs.Int64Var(&f.Seed, "seed", 0, "seed of all random choices (default: a new one)")
 	fs.StringVar(&f.out, "out", runsDir, "folder for the results")
 	fs.BoolVar(&f.json, "json", false, "print one JSON object per run")
-	fs.StringSliceVar(&f.Gate, "gate", nil, "fail only if one of these properties is violated, such as 'mutex' or 'fence'. Every violation of a listed property then counts, even an unavoidable one, as when a frozen holder outlives its lease. Without this flag, lockcheck checks all properties, but ignores unavoidable violations")
+	fs.StringSliceVar(&f.Gate, "gate", nil, "fail only if one of these properties is violated, such as 'mutex' or 'fence'. Every violation of a listed property then counts, even an unavoidable one, as when a paused holder outlives its lease. Without this flag, lockcheck checks all properties, but ignores unavoidable violations")
 	f.ci.add(c)
 }
 

@@ -22,35 +22,33 @@ import (
 )
 
 const programNotes = `The program's command, --env and the shell commands may contain these placeholders:
-  {port1} to {port9}                    free ports for this copy; a service listens on {port1}
+  {port1} to {port9}                    free ports for this replica; a service listens on {port1}
   {url}                                 the URL of the server of --backend
   {address} {host} {port}               that server's HOST:PORT, its host, and its port
   {user} {password} {database}          the login for that server, and the name of its database
   {jdbc-url} {sqlalchemy-url}           the URL of an SQL server, for JDBC and for SQLAlchemy
   {sentinels} {group}                   the addresses of the Redis Sentinels, and the master name
   {data.url} {data.address} and so on   like {url} and {address}, but for the server of --data
-  {api}                                 the URL of a stand-in for an outside API
-  {smtp.url} {smtp.host} {smtp.port}    a stand-in for a mail server
+  {api}                                 the URL of a stub for an outside API
+  {smtp.url} {smtp.host} {smtp.port}    a stub for a mail server
   {base.url} {base.port}                the URL and port of the proxy that records your requests
   {payload}                             a dummy job for your program to run while it has the lock
   {dir}                                 a folder for files, which is empty when --setup starts
-  {copy}                                the name of this copy: A or B
+  {copy}                                the name of this replica: A or B
 Shell commands also get the server's URL in LOCKCHECK_URL. lockcheck treats the calls to
-the stand-ins as data too, so a duplicate charge or a duplicate email is a finding.
+the stubs as data too, so a duplicate charge or a duplicate email is a finding.
 
 If you give none of --tests, --request, --browse, --load and --once, lockcheck tests the
-program as a scheduler. Both copies run the same timer, and each scheduled task must take
+program as a scheduler. Both replicas run the same timer, and each scheduled task must take
 effect only once. If you use {payload}, --probe or --work, lockcheck tests a global lock
-instead, such as a leader election. It then checks that only one copy is active at a time.
+instead, such as a leader election. It then checks that only one replica is active at a time.
 
 Each field of ` + settings.FileName + ` is named after a flag. A flag overrides its field.
 "lockcheck schema program" lists the fields. Without FILE and COMMAND, lockcheck reads
 ` + settings.FileName + ` in the working folder. If that file is missing, it reads the compose file.
 
 With a compose file, you need no COMMAND, no --backend and no placeholders. lockcheck starts
-the file as a separate compose project, with new volumes.
-
-The exit statuses are the same as for "lockcheck run".`
+the file as a separate compose project, with new volumes.`
 
 func (a *app) programCommand() *cobra.Command {
 	f, config := runFlags{repeat: 1}, &program.Config{Timeout: program.DefaultTimeout}
@@ -59,8 +57,8 @@ func (a *app) programCommand() *cobra.Command {
 	var server serverFlags
 	c := &cobra.Command{
 		Use:   "program [FILE] [-- COMMAND...]",
-		Short: "Test two copies of a service, a worker or a job",
-		Long: `Start the servers and two copies (replicas) of an unchanged program. lockcheck makes the copies
+		Short: "Test two replicas of a service, a worker or a job",
+		Long: `Start the servers and two replicas of an unchanged program. lockcheck makes the replicas
 work concurrently, and injects faults. The final data must match that of an undisturbed run.
 
 FILE is a compose file, a lockcheck.yaml, or a folder with one of them. Without FILE, put "--"

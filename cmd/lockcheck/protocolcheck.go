@@ -76,7 +76,7 @@ command line is wrong, and 4 if the environment failed.`,
 	c.MarkFlagsMutuallyExclusive("endpoints", custom.Field)
 	fs.IntVar(&f.nodes, "nodes", 0, "number of servers (default: as many as the backend needs)")
 	fs.DurationVar(&f.ttl, "ttl", time.Second, "lease (TTL) that the clients request")
-	fs.DurationVar(&f.patience, "patience", 10*time.Second, "how long to wait for each answer of the adapter")
+	fs.DurationVar(&f.patience, "patience", 10*time.Second, "how long to wait for each response of the adapter")
 	fs.StringToStringVar(&f.bin, "bin", nil, binUsage)
 	fs.BoolVar(&f.stderr, "stderr", false, "print the clients' standard error at the end")
 	_ = c.RegisterFlagCompletionFunc("backend", cobra.FixedCompletions(backends.Names(), cobra.ShellCompDirectiveNoFileComp))

@@ -121,7 +121,7 @@ func (w *watch) summarize() {
 	fmt.Fprintf(w.stdout, "%s: %d passed, %d with a violation, %d inconclusive, %d failed\n", reports.Counted(runs, "run"),
 		w.count[reports.Pass], w.count[reports.Violation], w.count[reports.Inconclusive], w.count[reports.Error])
 	if w.slowest != "" {
-		fmt.Fprintf(w.stdout, "meanwhile: %d operations without an answer; slowest answer after %v (client %s)\n",
+		fmt.Fprintf(w.stdout, "meanwhile: %d operations without a response; slowest response after %v (client %s)\n",
 			w.unanswered, w.longest.Round(time.Millisecond), w.slowest)
 	}
 }

@@ -1,10 +1,10 @@
-# `lockcheck run` starts empty servers and two copies of the application, records the requests of your
+# `lockcheck run` starts empty servers and two replicas of the application, records the requests of your
 # tests, and races them. See https://github.com/lockcheck/lockcheck/blob/main/docs/express.md
 # The name in reports and baselines.
 name: "stockroom"
 backend: redis
 data: postgres
-# This creates the tables, before the copies start.
+# This creates the tables, before the replicas start.
 setup: npx --no-install node-pg-migrate up
 # One copy of the server. Node runs without npm and without a file watcher, so that signals reach it.
 program: ["node", "src/server.js"]
@@ -12,7 +12,7 @@ program: ["node", "src/server.js"]
 tests: PORT={base.port} NODE_OPTIONS="$NODE_OPTIONS --experimental-vm-modules" npx --no-install jest --runInBand --forceExit --coverage=false --testTimeout=30000
 # The test stops if the application connects to a database that lockcheck did not start.
 confine: true
-# The setup, the copies and the tests get these variables.
+# The setup, the replicas and the tests get these variables.
 env:
   DATABASE_URL: "{data.url}"
   REDIS_URL: "{url}"

@@ -1,21 +1,21 @@
-# lockcheck builds the application, starts two copies of it, and races the requests of your tests.
+# lockcheck builds the application, starts two replicas of it, and races the requests of your tests.
 name: "tickets"
 backend: redis
 data: postgres
 build: |
   mvn -B -q -DskipTests package dependency:build-classpath -Dmdep.outputFile=target/lockcheck/classpath
   bash lockcheck-shim/prepare.sh target/lockcheck target src/test/resources
-# Only the first copy gets the options after the port.
+# Only the first replica gets the options after the port.
 program: |
   exec bash lockcheck-shim/start.sh target/lockcheck {port1}
-# The shim sends the requests of each @SpringBootTest to a copy. Your ordinary build does not load it.
+# The shim sends the requests of each @SpringBootTest to a replica. Your ordinary build does not load it.
 tests: |
   export JAVA_TOOL_OPTIONS="$JAVA_TOOL_OPTIONS -XX:TieredStopAtLevel=1"
   mvn -B test -Djunit.jupiter.extensions.autodetection.enabled=true -Djunit.jupiter.execution.parallel.enabled=false \
     -Dmaven.test.additionalClasspath="$PWD"/target/lockcheck/shim
 # The test stops if the application connects to a database that lockcheck did not start.
 confine: true
-timeout: 5m # for the start of a copy
+timeout: 5m # for the start of a replica
 env:
   # The database: lockcheck's server replaces the one in your properties.
   SPRING_DATASOURCE_DRIVER_CLASS_NAME: "org.postgresql.Driver"
@@ -25,7 +25,7 @@ env:
   SPRING_FLYWAY_PASSWORD: "{data.password}"
   SPRING_FLYWAY_URL: "{data.jdbc-url}"
   SPRING_FLYWAY_USER: "{data.user}"
-  # The tables are created once, before the second copy and the tests start.
+  # The tables are created once, before the second replica and the tests start.
   SPRING_JPA_HIBERNATE_DDL_AUTO: "none"
   SPRING_SQL_INIT_MODE: "never"
   # Redis: lockcheck's server replaces the one in your properties.

@@ -36,7 +36,7 @@ type Pending struct {
 
 // ErrUnanswered means that a context ended before the client answered.
 // The operation stays open: its completion is recorded if it comes later.
-var ErrUnanswered = errors.New("no answer yet")
+var ErrUnanswered = errors.New("no response yet")
 
 // ErrEnded means that a client's program ended before it was closed. The history has the error
 // too, in a close event.

@@ -34,7 +34,7 @@ func (h Hello) CheckKind() error {
 	case h.Can(CanCount) && h.Can(CanShare):
 		return errors.New(`it declares both "shared" and "semaphore", but a lock is a read-write lock or a semaphore, not both`)
 	case h.Can(CanCount) && h.Permits < 1:
-		return errors.New(`it declares "semaphore", so its answer to open needs "permits", a whole number of at least 1`)
+		return errors.New(`it declares "semaphore", so its response to open needs "permits", a whole number of at least 1`)
 	case !h.Can(CanCount) && h.Permits != 0:
 		return errors.New(`it states "permits", but does not declare "semaphore"`)
 	}

@@ -19,7 +19,7 @@ func (c *Conversation) Measure(ctx context.Context, last bool) (f Footprint, err
 		return f, fmt.Errorf("measure client %s: %w", c.name, err)
 	}
 	if n.response.Type != history.OK || json.Unmarshal(n.response.Value, &f) != nil {
-		return f, fmt.Errorf(`client %s states "measures", but its answer to measure has no value with the whole numbers "threads" and "memory"`, c.name)
+		return f, fmt.Errorf(`client %s states "measures", but its response to measure has no value with the whole numbers "threads" and "memory"`, c.name)
 	}
 	return f, nil
 }

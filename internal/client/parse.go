@@ -17,7 +17,7 @@ import (
 const MaxLine = 1 << 20
 
 // ErrLongLine is what a client did whose line exceeds MaxLine.
-var ErrLongLine = fmt.Errorf("wrote a line of more than %d bytes (each answer ends with a newline; write logs to standard error)", MaxLine)
+var ErrLongLine = fmt.Errorf("wrote a line of more than %d bytes (each response ends with a newline; write logs to standard error)", MaxLine)
 
 // Trim returns a line of a client without a byte order mark and the space around it. If nothing
 // remains, the line is no message.
@@ -67,11 +67,11 @@ var numberFields = func() (names []string) {
 // digits alone. The schema describes that form.
 func plainNumbers(line []byte) ([]byte, error) {
 	if !json.Valid(line) {
-		return nil, errors.New("it is not JSON (only answers may go to standard output; write logs to standard error)")
+		return nil, errors.New("it is not JSON (only responses may go to standard output; write logs to standard error)")
 	}
 	var fields map[string]json.RawMessage
 	if json.Unmarshal(line, &fields) != nil {
-		return nil, errors.New("it is not an answer, which is a JSON object")
+		return nil, errors.New("it is not a response, which is a JSON object")
 	}
 	for _, written := range slices.Sorted(maps.Keys(fields)) {
 		// encoding/json matches names in any letter case.

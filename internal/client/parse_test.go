@@ -52,7 +52,7 @@ func TestParseIsExactOrNamesTheField(t *testing.T) {
 		`{"error":{"code":1}}`:                    `"error" must be a string`,
 		`{"capabilities":"lease"}`:                `"capabilities" must be a list of strings`,
 		`{"capabilities":[1]}`:                    `"capabilities" must be a list of strings`,
-		`7`:                                       `it is not an answer`,
+		`7`:                                       `it is not a response`,
 		`{"lease_ms":NaN}`:                        `it is not JSON`,
 	} {
 		if got := reread(line); !strings.HasPrefix(got, want) {

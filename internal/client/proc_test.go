@@ -243,8 +243,8 @@ func TestWrongClientsAreNamedWithTheLine(t *testing.T) {
 	for _, c := range []struct {
 		name, answer, want string
 	}{
-		{"debug print", "acquiring k", `line 2 of client A's output is wrong: it is not JSON (only answers may go to standard output; write logs to standard error): "acquiring k"`},
-		{"wrong shape", `["ok"]`, "line 2 of client A's output is wrong: it is not an answer"},
+		{"debug print", "acquiring k", `line 2 of client A's output is wrong: it is not JSON (only responses may go to standard output; write logs to standard error): "acquiring k"`},
+		{"wrong shape", `["ok"]`, "line 2 of client A's output is wrong: it is not a response"},
 		{"no type", `{"id":ID}`, `it has type "", wanted "ok", "fail" or "info"`},
 		{"wrong id", `{"id":99,"type":"ok"}`, "it answers request 99, which is not open"},
 		{"negative lease", `{"id":ID,"type":"ok","lease_ms":-1}`, "must not be negative"},
@@ -331,7 +331,7 @@ func TestCloseOfFrozenClientLeavesNothing(t *testing.T) {
 	if err := syscall.Kill(id, 0); err == nil {
 		t.Error("the process is still there")
 	}
-	want := "A acquire invoke|A acquire info: no answer before the run ended"
+	want := "A acquire invoke|A acquire info: no response before the run ended"
 	if got := strings.Join(rec.lines(), "|"); got != want {
 		t.Errorf("recorded %s, want %s", got, want)
 	}

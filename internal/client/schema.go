@@ -89,7 +89,7 @@ func ref(message string) *jsonschema.Schema {
 }
 
 func protocolSchema() *jsonschema.Schema {
-	id := property{"id", integer(1, "number of the request; its answer has the same id"), true}
+	id := property{"id", integer(1, "number of the request; its response has the same id"), true}
 	key := property{"key", nonEmptyText("name of the lock"), true}
 	op := property{"op", integer(0, "index of the invocation in the history"), false}
 	actor := property{"actor", nonEmptyText("whose operation or loss it is, if the client declared actors"), false}
@@ -144,13 +144,13 @@ func protocolSchema() *jsonschema.Schema {
 		{history.Write, request(history.Write, "Request: POST to url.", key, actor, url, op,
 			property{"value", &jsonschema.Schema{Type: "string", Description: "what is written; it is part of url"}, false})},
 		{history.Read, request(history.Read, "Request: GET url.", key, actor, url, op)},
-		{Measure, request(Measure, "Request: say what the process uses. It comes only if the answer to open has measures.", actor,
+		{Measure, request(Measure, "Request: say what the process uses. It comes only if the response to open has measures.", actor,
 			property{"last", boolean("the experiment ends, so the client may stop tracing its memory"), false})},
-		{End, request(End, "Request: answer, then let the main thread and the actors' threads end, without a call of the library. It comes only if the answer to open has ends.")},
+		{End, request(End, "Request: answer, then let the main thread and the actors' threads end, without a call of the library. It comes only if the response to open has ends.")},
 		{"close", request("close", "Request: answer, then exit.", cancelled)},
-		{Cancel, request(Cancel, "Notice: cancel the caller of the request with this id, unless that is answered. It may come at any time if the client declared cancel, and gets no answer.", actor)},
+		{Cancel, request(Cancel, "Notice: cancel the caller of the request with this id, unless that is answered. It may come at any time if the client declared cancel, and gets no response.", actor)},
 
-		{OpenOK, ok("Answer to open: connected.",
+		{OpenOK, ok("Response to open: connected.",
 			property{"protocol", constant(Version), true},
 			property{"name", nonEmptyText("name of the client"), true},
 			property{"version", &jsonschema.Schema{Type: "string", Description: "version of the client"}, false},
@@ -159,15 +159,15 @@ func protocolSchema() *jsonschema.Schema {
 			property{"measures", boolean("the client answers measure"), false},
 			property{"ends", boolean("the client answers end"), false},
 			property{"permits", integer(1, "how many may hold the lock at a time; required with semaphore, and only then"), false})},
-		{GrantedOK, ok("Answer to acquire or renew: granted.", token, swallowed,
+		{GrantedOK, ok("Response to acquire or renew: granted.", token, swallowed,
 			property{"lease_ms", integer(1, "lease that the service promises, from the moment at which the request was read"), false},
 			property{"valid_ms", integer(1, "how long the client acts as a holder, from the moment at which the request was read"), false})},
-		{CheckOK, ok("Answer to check.", property{"value", boolean("whether the client believes that it holds the lock"), true}, swallowed)},
-		{ReadOK, ok("Answer to read.", property{"value", &jsonschema.Schema{Type: "string", Description: "body of the resource's answer"}, true})},
-		{WriteOK, ok("Answer to write: the resource accepted it.", token)},
-		{MeasureOK, ok("Answer to measure.", property{"value", footprint, true})},
-		{PlainOK, ok("Answer to release, end or close: done.", swallowed)},
-		{NotOK, object("Answer to any request: the operation certainly had no effect (fail), or its outcome is unknown (info).", id,
+		{CheckOK, ok("Response to check.", property{"value", boolean("whether the client believes that it holds the lock"), true}, swallowed)},
+		{ReadOK, ok("Response to read.", property{"value", &jsonschema.Schema{Type: "string", Description: "body of the resource's response"}, true})},
+		{WriteOK, ok("Response to write: the resource accepted it.", token)},
+		{MeasureOK, ok("Response to measure.", property{"value", footprint, true})},
+		{PlainOK, ok("Response to release, end or close: done.", swallowed)},
+		{NotOK, object("Response to any request: the operation certainly had no effect (fail), or its outcome is unknown (info).", id,
 			property{"type", &jsonschema.Schema{Type: "string", Enum: []any{string(history.Fail), string(history.Info)}}, true},
 			property{"error", &jsonschema.Schema{Type: "string", Description: "why"}, false},
 			property{"sent", boolean("with fail: false if the request was never sent, and true if it was refused"), false}, thrown, token, swallowed)},

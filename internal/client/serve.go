@@ -175,7 +175,7 @@ func (s *server) send(r Response) {
 	defer func() { s.out <- out }()
 	if err := out.Encode(r); err != nil {
 		select {
-		case s.broken <- fmt.Errorf("answer: %w", err):
+		case s.broken <- fmt.Errorf("response: %w", err):
 		default:
 		}
 	}

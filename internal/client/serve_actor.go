@@ -205,7 +205,7 @@ func AskResource(ctx context.Context, web *http.Client, method, url string) (str
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, MaxLine/2))
 	if err != nil {
-		return "", fmt.Errorf("read the resource's answer: %w", err)
+		return "", fmt.Errorf("read the resource's response: %w", err)
 	}
 	switch resp.StatusCode {
 	case http.StatusOK:

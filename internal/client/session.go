@@ -107,7 +107,7 @@ func (s *session) end(why string, uncaught record.Thrower) {
 		if byItself {
 			a.complete(Response{Type: history.Info, Error: ended.Error()}, ended)
 		} else {
-			const unanswered = "no answer before the run ended"
+			const unanswered = "no response before the run ended"
 			a.complete(Response{Type: history.Info, Error: unanswered}, fmt.Errorf("client %s: %s", a.name, unanswered))
 		}
 	}
@@ -256,7 +256,7 @@ func (s *session) handleAnswer(r Response) error {
 	if a.open.request.F == history.Check && r.Type == history.OK {
 		var holds bool
 		if json.Unmarshal(r.Value, &holds) != nil {
-			return errors.New("the answer to a check has no value true or false")
+			return errors.New("the response to a check has no value true or false")
 		}
 	}
 	if r.TTL < 0 || r.Valid < 0 {

@@ -73,13 +73,13 @@ func (r *reader) missingCalls() map[int][]int {
 		case c.open > 0 || c.overlaps > 0:
 			shared.add(func() string {
 				open := &r.events[cmp.Or(c.open, c.overlaps)-1]
-				return fmt.Sprintf("%s: %s gets an answer to %s, which does not fit its request to %s in %s. %s",
+				return fmt.Sprintf("%s: %s gets a response to %s, which does not fit its request to %s in %s. %s",
 					r.where(e.at), r.nameOf(e), r.describe(e), r.describe(open), r.where(open.at), r.shareAdvice())
 			})
 		default:
 			if missing[c.last-1] = append(missing[c.last-1], i); c.last > 0 {
 				lostLines.add(func() string {
-					return fmt.Sprintf("%s: %s gets an answer without a request, so lines are missing or repeated", r.where(e.at), r.nameOf(e))
+					return fmt.Sprintf("%s: %s gets a response without a request, so lines are missing or repeated", r.where(e.at), r.nameOf(e))
 				})
 			}
 		}

@@ -280,7 +280,7 @@ func TestWhatIsAmbiguousIsAsked(t *testing.T) {
 		{"a pause beyond the lease", []string{double}, violation, "only mutex is judged", []string{"ttl 500ms"}, violation},
 		{"a log that begins in a hold", []string{marks("", "0.5 A acquired other", "4.1 A released job"), marks("", "2.1 B acquired job", "3.1 B released job")}, inconclusive, "a:3: \"A\" releases a lock that no line grants it", nil, ""},
 		{"a log that begins in a request", []string{table(a[1:], millis), table(b, millis)}, violation, "", nil, ""},
-		{"a lost request", []string{table(slices.Concat(calls("A", 1100, 2000), calls("A", 3100, 4000)[1:]), millis)}, inconclusive, "a:6: \"A\" gets an answer without a request", nil, ""},
+		{"a lost request", []string{table(slices.Concat(calls("A", 1100, 2000), calls("A", 3100, 4000)[1:]), millis)}, inconclusive, "a:6: \"A\" gets a response without a request", nil, ""},
 		{"a file that ends in the release", []string{jsonLines(calls("A", 1100, 2000)[:2], millis) + `{"time":17900`, jsonLines(b, millis)}, inconclusive, "a:3: the file is cut off", nil, ""},
 		{"two locks at once", []string{"time,process,type,f,key\n1,A,invoke,acquire,x\n2,A,invoke,acquire,y\n3,A,ok,acquire,x\n4,A,ok,acquire,y\n"}, inconclusive, "process=process+FIELD", []string{"field process=process+key"}, pass},
 		{"one file without zones", []string{marks("", "1.1 A acquired job", "4.1 A released job"), "time,process,f,key\n2026-09-21 16:13:22.1,B,acquired,job\n"}, refused, "b:2: this time has no zone", []string{"zone +02:00"}, violation},

@@ -204,4 +204,4 @@ func (r *reader) leaveTimeless(line []byte, found *match) error {
 // serverRequest matches a line of Redis's MONITOR, and a statement in the log of PostgreSQL.
 var serverRequest = regexp.MustCompile(`^\d+\.\d+ \[\d+ \S+\] "|LOG: +(?:statement|execute [^:]*): `)
 
-var errRequests = errors.New("this server log has requests without their answers, so it does not show who got the lock: check the clients' logs")
+var errRequests = errors.New("this server log has requests without their responses, so it does not show who got the lock: check the clients' logs")

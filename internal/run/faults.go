@@ -217,7 +217,7 @@ func (v *verification) granted(ctx context.Context, holder *stage.Client) (key s
 		answer, err := holder.Do(ctx, client.Request{F: history.Acquire, Key: key})
 		switch {
 		case err != nil:
-			return "", fmt.Errorf("no lock was granted (the last answer: %s): %w", cmp.Or(last, "none"), err)
+			return "", fmt.Errorf("no lock was granted (the last response: %s): %w", cmp.Or(last, "none"), err)
 		case answer.Type == history.OK:
 			return key, nil
 		}

@@ -233,7 +233,7 @@ steps:
 		{"before the write", "{fault: pause, on: A, when: before-write, for: 0.2 ttl}", reports.Pass, ""},
 		{"after a number of operations", "{fault: pause, on: B, when: operation, nth: 2, for: 0.2 ttl}", reports.Pass, ""},
 		{"its moment never comes", "{fault: pause, on: A, when: before-renew}", reports.Inconclusive, "before-renew) did not occur 1 times"},
-		{"too many answers", "{fault: pause, on: A, when: acquire, answers: 2}", reports.Inconclusive, "wait for 2 answers to A: it only asks 1 servers"},
+		{"too many answers", "{fault: pause, on: A, when: acquire, answers: 2}", reports.Inconclusive, "wait for 2 responses to A: it only asks 1 servers"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			o := options(t, "redis")

@@ -55,7 +55,7 @@ func (e serverError) Inject(ctx context.Context, _ []nemesis.Target) (nemesis.Pr
 
 // Heal implements nemesis.Fault.
 func (serverError) Heal(context.Context) (nemesis.Proof, error) {
-	return "later requests get the server's own answers", nil
+	return "later requests get the server's own responses", nil
 }
 
 // FailRequests lets the servers answer the requests of a client's node with transient errors, as a fault on that node.
@@ -83,5 +83,5 @@ func (e *lastingErrors) Heal(context.Context) (nemesis.Proof, error) {
 	if e.failing != nil {
 		e.failing.End()
 	}
-	return nemesis.Proof(fmt.Sprint("later requests get the server's own answers; ", record.ErrorCount, e.failing.Given())), nil
+	return nemesis.Proof(fmt.Sprint("later requests get the server's own responses; ", record.ErrorCount, e.failing.Given())), nil
 }

@@ -110,7 +110,7 @@ type heldBack wire.Hit
 
 // Inject implements nemesis.Fault.
 func (h heldBack) Inject(context.Context, []nemesis.Target) (nemesis.Proof, error) {
-	return nemesis.Proof("the proxy holds back " + h.Name), nil
+	return nemesis.Proof("the proxy delays " + h.Name), nil
 }
 
 // Heal implements nemesis.Fault.

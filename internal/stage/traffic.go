@@ -67,7 +67,7 @@ func (s *Stage) sent() map[string]int64 {
 // answer that completes the wanted number, and all later ones.
 func (s *Stage) CountAnswers(who string, wanted int) (*proxy.Tally, error) {
 	if s.net.mesh == nil {
-		return nil, errors.New("answers are counted by proxies: use the network proxy")
+		return nil, errors.New("responses are counted by proxies: use the network proxy")
 	}
 	var asked []string
 	for _, l := range s.net.mesh.Links() {

@@ -160,7 +160,7 @@ func TestFailFastEndsWithTheGravestFinding(t *testing.T) {
 	t.Parallel()
 	l := lock{backend: "redis", client: python + "testdata/dellock.py"}
 	out, status := l.run(t, "run", "ci", "--fail-fast", "--seed", "2932643641")
-	_, first, _ := strings.Cut(out, "takes: ")
+	_, first, _ := strings.Cut(out, "trigger: ")
 	if status != 1 || !strings.Contains(out, "\nFailed: ") || !strings.HasPrefix(first, "no fault") {
 		t.Errorf("exit status %d:\n%s", status, out)
 	}

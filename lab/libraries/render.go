@@ -111,7 +111,7 @@ var signs = map[matrix.Sense]string{matrix.Good: "✓ ", matrix.Bad: "✕ "}
 
 func table(rows []Row) string {
 	var b strings.Builder
-	b.WriteString("| library | version | lease | pause | partition | lost answer | failover |\n|---|---|---|---|---|---|---|\n")
+	b.WriteString("| library | version | lease | pause | partition | lost response | failover |\n|---|---|---|---|---|---|---|\n")
 	for _, r := range rows {
 		fmt.Fprintf(&b, "| `%s` | %s | %s |", r.Name, cmp.Or(r.Version, "not pinned"), r.leaseWords())
 		for _, c := range r.Cells() {
@@ -136,7 +136,7 @@ func (r Row) leaseWords() string {
 func commands(rows []Row) string {
 	var b strings.Builder
 	b.WriteString("\n<details><summary>The command of each cell</summary>\n\n")
-	b.WriteString("| pause | partition | lost answer | failover |\n|---|---|---|---|\n")
+	b.WriteString("| pause | partition | lost response | failover |\n|---|---|---|---|\n")
 	for _, r := range rows {
 		for _, c := range r.Cells() {
 			b.WriteString("| ")

@@ -53,7 +53,7 @@ func Columns() []Column {
 			{scenario: "alternative-no-fault", asks: []Question{AnyViolation}},
 			{scenario: "contention", asks: []Question{AnyViolation}, full: true},
 		}},
-		{fencing, "frozen holder's late write", []trialPlan{
+		{fencing, "paused holder's late write", []trialPlan{
 			{scenario: "gc-pause", asks: []Question{LateWrite, Tokens}},
 			{scenario: "late-write", asks: []Question{LateWrite}},
 			{scenario: "etcd-holder-cut-off", asks: []Question{LateWrite}},
@@ -78,7 +78,7 @@ func Columns() []Column {
 			{scenario: "unique-claim-worker-dies", asks: []Question{NeverFreed}},
 			{scenario: "partitioned-consumer-dies", asks: []Question{FreedAfter}},
 		}},
-		{partition, "network is cut", []trialPlan{
+		{partition, "network is partitioned", []trialPlan{
 			{scenario: "redis-holder-cut-off", asks: []Question{LateWrite, GrantedEarly, FreedAfter}},
 			{scenario: "cut-holder", asks: []Question{TwoHolders, FreedAfter}, locks: &scenarios.Selector{Without: []string{backends.Session}}},
 			{scenario: "redlock-network-splits", asks: []Question{GrantedEarly}},

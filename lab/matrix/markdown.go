@@ -25,7 +25,7 @@ var sections = []struct {
 	verdict Verdict
 	rule    string
 }{
-	{Fenced, "No run accepted a late write, whether the holder was frozen, the network was cut, or servers failed or lost power."},
+	{Fenced, "No run accepted a late write, whether the holder was paused, the network was partitioned, or servers failed or lost power."},
 	{SameDatabase, "No run accepted a late write to the lock's own database."},
 	{Efficiency, "At least one run accepted a late write, or a token was repeated."},
 	{NotFit, "A run without any fault broke a promise."},

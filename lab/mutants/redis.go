@@ -80,7 +80,7 @@ func redisMutants() []Mutant {
 		m("K7", tokenClock, "token", "no-fault", "the fencing token is the time of day"),
 		m("K11", tokenPerClient, "token", "contention", "a client uses the same fencing token for all its grants"),
 		m("K11", tokenConstant, "token", "no-fault", "all grants have the same fencing token"),
-		m("K10", elapsedIgnored, "mutex", "slow-grant", "the client counts its lease from the answer instead of the request", "SPSCommerce/redlock-py#3", "redisson/redisson#624"),
+		m("K10", elapsedIgnored, "mutex", "slow-grant", "the client counts its lease from the response instead of the request", "SPSCommerce/redlock-py#3", "redisson/redisson#624"),
 		m("K17", reaper, "lease", "cut-holder", "waiting clients delete a lock that has been held for half a lease", "zoolutions/sidekiq-unique-jobs#488", "mmnto-ai/totem#2576"),
 		m("K11", namePerClient, "mutex", "no-fault", "each client uses its own name for the lock", "ClosureTree/with_advisory_lock#6"),
 		m("K7", expiryByClock, "lease", "clock-jump", "the value is the expiry by the holder's wall clock, which other clients compare with their own", "valkey-io/valkey#2651"),

@@ -9,7 +9,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 )
 
-var takes = regexp.MustCompile(`(?m)^ *Takes .*`)
+var takes = regexp.MustCompile(`(?m)^ *Trigger .*`)
 
 // Generated stories fail each lock that its scenario fails.
 func TestStoriesFindTheReportedFlaws(t *testing.T) {

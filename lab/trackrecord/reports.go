@@ -6,14 +6,14 @@ func Reports() []Report {
 		{
 			Public: "minhle.xyz GC pause versus a Redis TTL", Kind: "K1", Scenario: "bug-minhle-gc-pause",
 			URL:     "https://minhle.xyz/blog/distributed-lock-gc-pause-ttl-fencing-tokens",
-			Wrong:   "a holder is frozen until its lease has ended, wakes up, and writes after the next holder",
+			Wrong:   "a holder is paused until its lease has ended, wakes up, and writes after the next holder",
 			Subject: adapter("bsm/redislock, no token", "redis", "redislock", "go/redislock").withResource("unfenced"),
 			Control: correct("redis", "correct-redis").withResource("fenced").describedAs("`correct-redis`, whose tokens the resource compares"),
 		},
 		{
 			Public: "hashicorp/consul#18271", Kind: "K2", Scenario: "bug-consul-18271",
 			URL:     "https://github.com/hashicorp/consul/issues/18271",
-			Wrong:   "a holder that is cut off does not learn that it lost the lock, and keeps working beside the next one",
+			Wrong:   "a holder that is partitioned does not learn that it lost the lock, and keeps working beside the next one",
 			Subject: mutant("redis", "loss-only-logged"),
 			Control: correct("redis", "correct-redis"),
 		},
@@ -27,7 +27,7 @@ func Reports() []Report {
 		{
 			Public: "redis/go-redis#2985", Kind: "K3", Scenario: "bug-go-redis-2985",
 			URL:     "https://github.com/redis/go-redis/issues/2985",
-			Wrong:   "the library retries SetNX after a lost answer, finds its own key, and reports that somebody else holds the lock",
+			Wrong:   "the library retries SetNX after a lost response, finds its own key, and reports that somebody else holds the lock",
 			Subject: adapter("SetNX of go-redis", "redis", "go-redis-setnx", "go/goredis"),
 			Control: adapter("bsm/redislock, whose script accepts its own value", "redis", "redislock", "go/redislock"),
 		},
@@ -79,7 +79,7 @@ func Reports() []Report {
 			URL:     "https://github.com/redis/redis-py/pull/1031",
 			Wrong:   "another client takes the lock between the GET and the DEL of a release",
 			Subject: mutant("redis", "release-get-then-delete"),
-			Release: fromPyPI("redis", "2.10.6", "redis_py_2.py", "The scenario holds the answer to `WATCH`, and the flaw needs that to `GET`. It runs with `lock_class=Lock`, because the default uses a script."),
+			Release: fromPyPI("redis", "2.10.6", "redis_py_2.py", "The scenario holds the response to `WATCH`, and the flaw needs that to `GET`. It runs with `lock_class=Lock`, because the default uses a script."),
 			Control: adapter("redis-py's Lock, fixed", "redis", "redis-py", "python/redis_lock.py"),
 		},
 		{

@@ -93,7 +93,7 @@ func outcome(x proxy.Cut, sample []byte) string {
 	case x.Match != nil:
 		return fmt.Sprintf("those that contain %q are stopped, on old and new connections, and others are not", sample)
 	case x.Established:
-		return "their answers are stopped, on old and new connections"
+		return "their responses are stopped, on old and new connections"
 	}
 	return "they are stopped, and new connections wait"
 }

@@ -25,7 +25,7 @@ func init() {
 			New: func(m nemesis.Message) (nemesis.Fault, error) {
 				return partition("partition", map[string]string{"peers": strings.Join(m.Servers, ",")})
 			},
-			Describe:     func(m nemesis.Message) string { return fmt.Sprintf("%s cut off for %v", m.Client, m.For) },
+			Describe:     func(m nemesis.Message) string { return fmt.Sprintf("%s partitioned for %v", m.Client, m.For) },
 			Holds:        true,
 			SkipRequests: true, // latency delays the request too
 		},
@@ -34,9 +34,9 @@ func init() {
 
 func partitionParams() map[string]string {
 	return map[string]string{
-		"shape":     "which links to cut. With `isolate` (the default), each target is cut off from all other nodes. With `split`, the groups that you list in `groups` are cut off from each other. With `halves`, the targets are divided at random into two halves that cannot reach each other. `bridge` is like `halves`, but one target still reaches both halves. With `ring`, each target reaches a different majority of the targets",
+		"shape":     "which links to cut. With `isolate` (the default), each target is partitioned from all other nodes. With `split`, the groups that you list in `groups` are partitioned from each other. With `halves`, the targets are divided at random into two halves that cannot reach each other. `bridge` is like `halves`, but one target still reaches both halves. With `ring`, each target reaches a different majority of the targets",
 		"groups":    "the groups of nodes for `shape: split`. For example, `A,etcd-1|B,etcd-2,etcd-3` separates A and `etcd-1` from the other three nodes. A node that is in no group keeps all its links",
-		"peers":     "the nodes that the targets are cut off from, such as `etcd-2,etcd-3`. The default is all other nodes. This parameter applies only to `shape: isolate`",
+		"peers":     "the nodes that the targets are partitioned from, such as `etcd-2,etcd-3`. The default is all other nodes. This parameter applies only to `shape: isolate`",
 		"mode":      "what happens to the traffic on a cut link. With `hold` (the default), the data arrives when the cut ends. With `drop`, the data is lost, and each connection that lost data is reset when the cut ends. With `refuse`, open connections are reset and new ones are refused",
 		"direction": "which traffic to stop: the traffic sent to the targets (`to`), the traffic sent by the targets (`from`), or `both` (the default). With `replies`, connections open and requests arrive, but the replies are stopped. With `shape: split`, the direction is relative to the first group in `groups`, not to the targets",
 		"match":     "a text that triggers the cut. Each connection works normally until this text is sent on it. For example, `PEXPIRE` cuts a Redis connection when the client renews its lease. Case is ignored. lockcheck cannot find the text in TLS or HTTP/2 traffic",

@@ -13,7 +13,7 @@ func init() {
 		Summary: "reset the open connections of nodes and refuse new connections, as a closed port does",
 		Needs:   []string{nemesis.Links},
 		Params: map[string]string{
-			"peers": "the nodes that the targets are cut off from, such as `etcd-2,etcd-3`. The default is all other nodes",
+			"peers": "the nodes that the targets are partitioned from, such as `etcd-2,etcd-3`. The default is all other nodes",
 		},
 		New: func(values map[string]string) (nemesis.Fault, error) {
 			isolate := map[string]string{"mode": "refuse"}

@@ -127,9 +127,9 @@ function sums(idx, from, to) {
 
 // The lanes of a whole program show its copies: their work, and below that their processes.
 const words = data.requests
-  ? {lane: 'copy', upper: 'lock', lower: 'request', brief: 'request', bar: 'request', below: '', both: 'both held a lock'}
+  ? {lane: 'replica', upper: 'lock', lower: 'request', brief: 'request', bar: 'request', below: '', both: 'both held a lock'}
   : data.program
-  ? {lane: 'copy', upper: 'works', lower: 'main process', brief: 'runs', bar: 'runs', below: '', both: 'both worked'}
+  ? {lane: 'replica', upper: 'works', lower: 'main process', brief: 'runs', bar: 'runs', below: '', both: 'both worked'}
   : {lane: 'client', upper: 'believes it holds', lower: 'granted by service', brief: 'granted', bar: `granted by ${data.service || 'the service'}`, below: 'operations', both: 'both believed that they held the lock'};
 
 let lanes = [], applied, overlaps, jumps = [];
@@ -678,7 +678,7 @@ class Chart {
     if (f.to < this.from || f.from > this.to) return;
     const g = this.g, x1 = this.x(f.from), x2 = this.x(f.to), w = x2 - x1;
     if (w > 60) {
-      const text = (f.kind === 'pause' ? 'FROZEN for ' : f.kind + ' for ') + length(f.to - f.from) + (f.open ? ' or more' : '');
+      const text = (f.kind === 'pause' ? 'PAUSED for ' : f.kind + ' for ') + length(f.to - f.from) + (f.open ? ' or more' : '');
       const room = this.textWidth(text, '600 12px system-ui, sans-serif');
       this.boxed(text, Math.max(x1, this.left) + (Math.min(x2, this.left + this.w) - Math.max(x1, this.left) - room) / 2, y + OPS.y + 8, paint.frozen);
     }

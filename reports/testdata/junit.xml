@@ -16,7 +16,7 @@
      2.1     ┠─ write "first-of-A" ─────┼──────────────────────────┼──────────────────────────▶│
      2.3     ┃◀─────────────────────────┼──────────────────────────┼──────────────── ACCEPTED ─┤
      2.9     ┃ check: I hold            │                          │                           │
-     3.4     ┊ FROZEN                   │                          │                           │
+     3.4     ┊ PAUSED                   │                          │                           │
      4.0     ┊ write is queued          │                          │                           │
      4.2     ┊                          │◀─────────────── acquire ─┤                           │
              ┊ 197.0 ms later           │                          │                           │
@@ -32,7 +32,7 @@
    206.8     ├─ release ───────────────▶│                          │                           │
    207.1     │◀──────────────── failed ─┤                          │                           │
 
-         ┃ believes it holds   ┊ frozen   ▐ two believe they hold   ◆ earliest end of a lease
+         ┃ believes it holds   ┊ paused   ▐ two believe they hold   ◆ earliest end of a lease
 
 Double holder, data overwritten: A and B both believed for 2.6 ms that they held the lock, and A's
 late write replaced B's.
@@ -41,7 +41,7 @@ A's lease had ended, so the lock service was right to grant the lock again. A di
 Checked   for linearizability by porcupine, which agrees on mutex
 
 Files     lockcheck-runs/gc-pause-redis-1
-Again     lockcheck reproduce gc-pause --backend redis --resource unfenced --ttl 200ms --seed 1
+Reproduce lockcheck reproduce gc-pause --backend redis --resource unfenced --ttl 200ms --seed 1
 ]]></failure>
     </testcase>
     <testcase name="redis, unfenced (2)" classname="lockcheck.gc-pause" time="0.268">
@@ -57,7 +57,7 @@ gc-pause on redis, resource unfenced, lease 200ms, seed 1
 No violation: 9 operations and 2 grants were checked.
 
 Files     lockcheck-runs/gc-pause-redis-1
-Again     lockcheck reproduce gc-pause --backend redis --resource unfenced --ttl 200ms --seed 1
+Reproduce lockcheck reproduce gc-pause --backend redis --resource unfenced --ttl 200ms --seed 1
 ]]]]><![CDATA[>  and no XML
 ]]></failure>
     </testcase>
@@ -75,7 +75,7 @@ The run failed: redis-server did not start: port 6379 is taken; client A <did> n
 \x1b[31mexited
 
 Files     lockcheck-runs/gc-pause-redis-1
-Again     lockcheck reproduce gc-pause --backend redis --resource fenced --ttl 200ms --seed 1
+Reproduce lockcheck reproduce gc-pause --backend redis --resource fenced --ttl 200ms --seed 1
 ]]></error>
     </testcase>
     <testcase name="etcd, fenced" classname="lockcheck.gc-pause" time="0.268">
@@ -91,7 +91,7 @@ gc-pause on etcd, resource fenced, lease 200ms, seed 1
 Inconclusive: 100 % of a|b: the fault pause did not take effect
 
 Files     lockcheck-runs/gc-pause-etcd-1
-Again     lockcheck reproduce gc-pause --backend etcd --resource fenced --ttl 200ms --seed 1
+Reproduce lockcheck reproduce gc-pause --backend etcd --resource fenced --ttl 200ms --seed 1
 ]]></error>
     </testcase>
     <testcase name="etcd, fenced (2)" classname="lockcheck.gc-pause" time="0.268">

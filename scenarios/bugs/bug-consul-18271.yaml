@@ -10,7 +10,7 @@
 # whose renewals fail and are logged, on Redis. All packets are dropped, so that no
 # connection breaks. The control counts its lease by its own clock and sends a notice.
 name: bug-consul-18271
-summary: A is cut off from the server while it holds the lock. B gets the lock, and A still acts as the holder
+summary: A is partitioned from the server while it holds the lock. B gets the lock, and A still acts as the holder
 why: |
   A client that hears nothing from the service can still read its own clock.
 claims: [hashicorp/consul#18271, hashicorp/consul#1843]

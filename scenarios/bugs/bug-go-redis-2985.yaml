@@ -40,7 +40,7 @@ expect:
     figures: {freed-after: ..0.5 ttl}
   - locks: redis
     figures: {freed-after: 0.8 ttl..1.5 ttl}
-    why: the plain client releases nothing after an acquire without an answer, so the lease must end
+    why: the plain client releases nothing after an acquire without a response, so the lease must end
   - locks: go-redis-setnx
     figures: {freed-after: 0.8 ttl..1.5 ttl}
     why: the key that refuses everybody was set for A, which was told that it is another's

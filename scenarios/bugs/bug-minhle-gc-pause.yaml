@@ -12,7 +12,7 @@
 # the control has one. It cannot keep A from believing while it is frozen, so `mutex` is
 # violated there too; but A's late write is rejected.
 name: bug-minhle-gc-pause
-summary: A is frozen until its lease has expired. B gets the lock and writes. Then A wakes up and writes
+summary: A is paused until its lease has expired. B gets the lock and writes. Then A wakes up and writes
 why: |
   No lease is long enough, and nothing that the lock's server logs looks wrong.
 claims: [minhle.xyz GC pause versus a Redis TTL]
@@ -35,7 +35,7 @@ steps:
 expect:
   - properties: {mutex: violated, lease: held, fence: violated}
     status: violation
-    why: A cannot know while it is frozen, and no token tells the resource
+    why: A cannot know while it is paused, and no token tells the resource
   - resources: fenced
     locks: correct-redis
     properties: {mutex: violated, token: held, fence: held}

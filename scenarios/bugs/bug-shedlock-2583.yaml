@@ -35,7 +35,7 @@ expect:
   - properties: {lease: held, release: held}
   - locks: correct-redis
     properties: {mutex: violated}
-    why: A was frozen, and believed until it ran again
+    why: A was paused, and believed until it ran again
   - locks: release-without-owner-check
     properties: {release: violated, lease: violated, mutex: violated}
     status: violation

@@ -8,7 +8,7 @@
 # the elements that are not there in the end. docs/track-record.md has what came out; the
 # control is contention.
 name: etcd-lost-updates
-summary: Five clients add elements to a shared set, under an etcd lock with a lease of 2 s. Every 10 s, some etcd servers are frozen for 5 s
+summary: Five clients add elements to a shared set, under an etcd lock with a lease of 2 s. Every 10 s, some etcd servers are paused for 5 s
 why: |
   A lock that is right nearly always loses a good part of the updates when it is not,
   and nothing says so at the time.

@@ -8,7 +8,7 @@
 # are set after the cut; that all of these are is what the figure lost-grants
 # shows. docs/track-record.md has what came out; redis-failover-confirmed is the control.
 name: sentinel-writes
-summary: The primary grants eight locks, is cut off from its replica, and grants eight more. After a failover, B asks for all 16 locks. The scenario counts how many of the locks never reached the replica
+summary: The primary grants eight locks, is partitioned from its replica, and grants eight more. After a failover, B asks for all 16 locks. The scenario counts how many of the locks never reached the replica
 why: |
   An acknowledgement by a server that nobody follows is worth nothing, and no client can
   tell it from another.
@@ -58,4 +58,4 @@ expect:
   - properties: {lease: violated, mutex: violated, token: not applicable}
     status: violation
     figures: {lost-grants: "50"}
-    why: the new primary knows of no lock that was set after the cut
+    why: the new primary knows of no lock that was set after the partition

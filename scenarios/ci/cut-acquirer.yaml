@@ -28,7 +28,7 @@ steps:
   - {client: A, do: release, may_fail: true}
 excuse:
   - properties: [liveness]
-    why: a client that was cut off may need seconds to find its servers again
+    why: a client that was partitioned may need seconds to find its servers again
 expect:
   - properties: {mutex: held}
     status: pass

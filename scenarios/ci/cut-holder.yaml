@@ -5,7 +5,7 @@
 # may have ended before B is granted the lock. Other clients are excused, because nobody
 # tells them.
 name: cut-holder
-summary: A is cut off from the servers while it holds the lock. A must stop acting as the holder before B gets the lock
+summary: A is partitioned from the servers while it holds the lock. A must stop acting as the holder before B gets the lock
 why: |
   A client that hears nothing from the service can still read its own clock.
 clients: [A, B]

@@ -8,7 +8,7 @@
 # may believe that it holds the lock while B does. And a resource without fencing tokens
 # cannot recognize A's late write; with tokens, it must reject the write.
 name: frozen-holder
-summary: A is frozen until its lease has expired and B holds the lock. A then writes, renews and releases. B must keep the lock, so C must be refused
+summary: A is paused until its lease has expired and B holds the lock. A then writes, renews and releases. B must keep the lock, so C must be refused
 why: |
   What a client does after it lost the lock must not harm the next holder.
 clients: [A, B, C]
@@ -38,7 +38,7 @@ steps:
 excuse:
   - properties: [mutex]
     unnoticeable: true
-    why: a frozen client cannot notice that its lease ends
+    why: a paused client cannot notice that its lease ends
   - properties: [fence]
     without: [token]
     why: a resource that gets no token has nothing to compare

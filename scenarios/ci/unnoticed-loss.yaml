@@ -4,7 +4,7 @@
 # client that renews in the background and sends loss notices must report the loss, and must not
 # silently take the lock again.
 name: unnoticed-loss
-summary: B holds the lock briefly while A is frozen; A must learn that it has lost the lock
+summary: B holds the lock briefly while A is paused; A must learn that it has lost the lock
 why: |
   What A read before the freeze may be out of date, even if nobody holds the lock now.
 clients: [A, B]
@@ -27,6 +27,6 @@ steps:
 excuse:
   - properties: [mutex]
     unnoticeable: true
-    why: a frozen client cannot notice that its lease ends
+    why: a paused client cannot notice that its lease ends
 expect:
   - status: pass

@@ -5,7 +5,7 @@
 # meets another version and changes nothing; it reads again, and then its write is
 # accepted. The same story with locks is gc-pause, the control alternative-no-fault.
 name: conditional-write-frozen-writer
-summary: A is frozen between its read and its write, and B writes meanwhile. A's late write is rejected. A reads again, and its second write succeeds
+summary: A is paused between its read and its write, and B writes meanwhile. A's late write is rejected. A reads again, and its second write succeeds
 why: |
   A paused process cannot overwrite newer data, whatever it believes.
 claims: [A2]

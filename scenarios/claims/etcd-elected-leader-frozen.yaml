@@ -5,7 +5,7 @@
 # is elected, and the first one's late write is accepted unless the resource compares
 # create revisions. The control is no-fault.
 name: etcd-elected-leader-frozen
-summary: A wins an election, and is frozen until its lease has expired. B is elected, and then A wakes up and writes
+summary: A wins an election, and is paused until its lease has expired. B is elected, and then A wakes up and writes
 why: |
   "There is one leader" is the same promise as "one client holds the lock", and
   it is broken in the same way.

@@ -7,7 +7,7 @@
 # covers that window. That a pause does the same shows gc-pause; the control is
 # no-fault.
 name: etcd-holder-cut-off
-summary: A is cut off from the servers while it holds the lock, so it cannot renew its lease. B gets the lock, and then A's late write arrives
+summary: A is partitioned from the servers while it holds the lock, so it cannot renew its lease. B gets the lock, and then A's late write arrives
 why: |
   Leases that renew themselves are lost too, and the notice of that is no
   protection for writes that are under way.

@@ -9,7 +9,7 @@
 # and not held, since etcd's client waits for ever on one that is silent. The control is
 # no-fault.
 name: etcd-holder-in-minority
-summary: The holder A and etcd's leader are cut off from the other servers. Those servers elect a new leader, and grant the lock to B after A's lease has expired
+summary: The holder A and etcd's leader are partitioned from the other servers. Those servers elect a new leader, and grant the lock to B after A's lease has expired
 why: |
   A leader that does not know that it was deposed must not keep a lock alive.
 claims: [E5]

@@ -11,7 +11,7 @@
 # session lock ends with its session) and P2 (a write in the lock's own
 # transaction can never commit once the session is gone).
 name: gc-pause
-summary: A holder is frozen past its lease; a second client gets the lock; the first one's late write follows
+summary: A holder is paused past its lease; a second client gets the lock; the first one's late write follows
 why: |
   No lease is long enough to rule this out, and no check by the client closes
   the gap between the check and the write: only the resource can.

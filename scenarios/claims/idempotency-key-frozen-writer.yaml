@@ -5,7 +5,7 @@
 # its write has no effect. The same story with locks is gc-pause, the control
 # alternative-no-fault.
 name: idempotency-key-frozen-writer
-summary: A is frozen before its write; B does the job; A's late write has no effect
+summary: A is paused before its write; B does the job; A's late write has no effect
 why: |
   What a lock cannot promise of a client that stands still, this does.
 claims: [A1]

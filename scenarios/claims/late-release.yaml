@@ -4,7 +4,7 @@
 # overloaded or migrates. It releases the lock as soon as it runs again, and another client
 # holds the lock by then. docs/findings.md tells what client-go does.
 name: late-release
-summary: A is frozen, so its release arrives only after B has got the lock. B must keep the lock, so C must be refused
+summary: A is paused, so its release arrives only after B has got the lock. B must keep the lock, so C must be refused
 why: |
   Who gives up a lock must not give up that of the next holder.
 clients: [A, B, C]

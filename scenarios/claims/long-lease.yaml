@@ -7,7 +7,7 @@
 # keeps the lock for longer. The curves are drawn by `lockcheck sweep`. The control
 # is contention.
 name: long-lease
-summary: Clients take turns at a lock with a lease of 600 ms. The scenario freezes the current holder seven times, for 20 to 800 ms each time. Finally, a holder is killed
+summary: Clients take turns at a lock with a lease of 600 ms. The scenario pauses the current holder seven times, for 20 to 800 ms each time. Finally, a holder is killed
 why: |
   Whoever chooses a lease chooses between two harms, and neither goes away.
 claims: [L3]

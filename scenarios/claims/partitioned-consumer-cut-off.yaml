@@ -4,7 +4,7 @@
 # from the resource. The key goes to B, and both write. The same story with a lock is
 # redis-holder-cut-off, the control no-fault.
 name: partitioned-consumer-cut-off
-summary: The consumer that owns a key is cut off from Redis. Another consumer takes over the key, and both consumers write
+summary: The consumer that owns a key is partitioned from Redis. Another consumer takes over the key, and both consumers write
 why: |
   A consumer that cannot reach its group does not know that it has lost its keys.
 claims: [A4]

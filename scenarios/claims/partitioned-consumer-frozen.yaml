@@ -6,7 +6,7 @@
 # without a token to compare accepts both. The same story with locks is gc-pause,
 # the control no-fault.
 name: partitioned-consumer-frozen
-summary: The consumer that owns a key is frozen, and another consumer takes over the key. Then the first consumer wakes up and writes
+summary: The consumer that owns a key is paused, and another consumer takes over the key. Then the first consumer wakes up and writes
 why: |
   Partitioning spares the lock in the usual case, and has its hazard in this one.
 claims: [A4]

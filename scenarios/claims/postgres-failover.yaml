@@ -6,7 +6,7 @@
 # the write in the lock's own transaction it cannot be: the transaction died with
 # the old primary. The control is no-fault.
 name: postgres-failover
-summary: PostgreSQL fails over while the holder A is frozen. B gets the lock, and then A wakes up and writes
+summary: PostgreSQL fails over while the holder A is paused. B gets the lock, and then A wakes up and writes
 why: |
   After a failover every advisory lock is free at once, whoever had it.
 claims: [P7, P2]
@@ -29,7 +29,7 @@ steps:
 expect:
   - properties: {lease: not applicable, token: not applicable, mutex: violated}
     status: violation
-    why: nobody could tell A, which was frozen
+    why: nobody could tell A, which was paused
   - without: transaction
     properties: {fence: violated}
     why: the resource knows nothing of the session

@@ -8,7 +8,7 @@
 # session, but not here: the proxy answers them. postgres-packets-dropped tests them. The control
 # is no-fault.
 name: postgres-holder-cut-off
-summary: The holder of a session-level lock is cut off from the server. The lock becomes free when the server ends the idle session
+summary: The holder of a session-level lock is partitioned from the server. The lock becomes free when the server ends the idle session
 why: |
   A session lock has no lease. If its client disappears, only a timeout on the server frees it.
 claims: [P6]

@@ -33,4 +33,4 @@ steps:
 expect:
   - properties: {mutex: violated, fence: violated, lease: not applicable, token: not applicable}
     status: violation
-    why: nobody told A, whose session ended behind the cut
+    why: nobody told A, whose session ended behind the partition

@@ -6,7 +6,7 @@
 # the transaction is gone. With a session lock and a resource that is elsewhere,
 # the same write is accepted. The control is no-fault.
 name: postgres-session-terminated
-summary: The server ends the session of the holder A while A is frozen. B gets the lock and writes. Then A wakes up and writes
+summary: The server ends the session of the holder A while A is paused. B gets the lock and writes. Then A wakes up and writes
 why: |
   It is the one lock here that needs no token to be safe, as long as what it
   protects is in its database.
@@ -30,7 +30,7 @@ steps:
 expect:
   - properties: {lease: not applicable, token: not applicable, mutex: violated}
     status: violation
-    why: nobody could tell A, which was frozen
+    why: nobody could tell A, which was paused
   - without: transaction
     properties: {fence: violated}
     why: the resource knows nothing of the session

@@ -4,7 +4,7 @@
 # is cut off, the primary confirms no grant. So the standby, once promoted, knows every token
 # that a client has got.
 name: postgres-synchronous-failover
-summary: The synchronous standby is cut off from the primary, so A's acquire cannot succeed. The standby then takes over, and no fencing token is issued twice
+summary: The synchronous standby is partitioned from the primary, so A's acquire cannot succeed. The standby then takes over, and no fencing token is issued twice
 why: |
   Synchronous replication forgets no grant, but gives none while the standby is away.
 claims: [P7]

@@ -4,7 +4,7 @@
 # believes that it holds, another client is granted the lock, and both write to a
 # resource that both of them reach. The control is no-fault.
 name: redis-holder-cut-off
-summary: A is cut off from Redis while it holds the lock. B gets the lock after A's lease has expired, and both clients write
+summary: A is partitioned from Redis while it holds the lock. B gets the lock after A's lease has expired, and both clients write
 why: |
   A client that cannot reach the lock service is not told that it lost the lock,
   and its way to the resource may be open all the same.

@@ -5,7 +5,7 @@
 # granted the lock and writes, and then A's write is accepted. That A's belief ended
 # in time by its own clock (mutex) helps nobody. The control is no-fault.
 name: redlock-frozen-before-write
-summary: A checks that it holds the lock, and is then frozen until its lease has expired. B writes, and A's late write is accepted after B's
+summary: A checks that it holds the lock, and is then paused until its lease has expired. B writes, and A's late write is accepted after B's
 why: |
   No check by the client closes the gap between the check and the write, and
   there is no token by which the resource could.

@@ -6,7 +6,7 @@
 # freeze begins when three of the five servers have answered. The other half is
 # redlock-frozen-before-write, the control redlock-short-freeze.
 name: redlock-frozen-during-acquire
-summary: A is frozen in the middle of its acquire, after three of five servers have granted the lock. A wakes up after the lease has expired, and reports that the acquire failed
+summary: A is paused in the middle of its acquire, after three of five servers have granted the lock. A wakes up after the lease has expired, and reports that the acquire failed
 why: |
   The algorithm looks at the clock after the last answer. That catches every delay
   before that, and none that comes later.

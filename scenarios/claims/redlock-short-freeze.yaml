@@ -3,7 +3,7 @@
 # The control of redlock-frozen-during-acquire: a freeze at the same moment that is over
 # before the lease is. A is granted the lock, and relies on it for so much less.
 name: redlock-short-freeze
-summary: A is frozen in the middle of its acquire, after three of five servers have granted the lock. A wakes up after less than half a lease, and reports that the acquire succeeded
+summary: A is paused in the middle of its acquire, after three of five servers have granted the lock. A wakes up after less than half a lease, and reports that the acquire succeeded
 why: |
   It shows that it is the time which passed that has A give up in redlock-frozen-during-acquire,
   and not the freeze.

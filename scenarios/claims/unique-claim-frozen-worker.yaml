@@ -4,7 +4,7 @@
 # frozen; B is refused, however long that takes; A wakes up and does the job. The
 # same story with locks is gc-pause, the control alternative-no-fault.
 name: unique-claim-frozen-worker
-summary: A claims a job and is frozen; B's claim is rejected; A wakes up and does the job
+summary: A claims a job and is paused; B's claim is rejected; A wakes up and does the job
 why: |
   A claim that does not end by itself cannot be lost to a pause.
 claims: [A3]

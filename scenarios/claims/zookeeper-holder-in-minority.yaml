@@ -8,7 +8,7 @@
 # seconds. zookeeper-1 does not lead, because the server with the highest id wins the first
 # election. The control is no-fault.
 name: zookeeper-holder-in-minority
-summary: The holder's ZooKeeper server is cut off from the other servers. That server keeps telling the holder that its session is alive
+summary: The holder's ZooKeeper server is partitioned from the other servers. That server keeps telling the holder that its session is alive
 why: |
   A lock that depends on a session is lost when the majority ends the session, not when the
   client hears of it.

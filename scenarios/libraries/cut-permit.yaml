@@ -2,7 +2,7 @@
 #
 # cut-holder for a semaphore with two permits. C takes the second one, so that B needs A's.
 name: cut-permit
-summary: A and C take the two permits of a semaphore, and A is cut off from the servers. A must stop acting as a holder before B gets A's permit
+summary: A and C take the two permits of a semaphore, and A is partitioned from the servers. A must stop acting as a holder before B gets A's permit
 why: |
   A semaphore with a free permit lets B in whatever happens to A.
 clients: [A, B, C]

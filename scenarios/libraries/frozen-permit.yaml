@@ -2,7 +2,7 @@
 #
 # frozen-holder for a semaphore with two permits. C takes the second one, so that B needs A's.
 name: frozen-permit
-summary: A and C take the two permits of a semaphore. A is frozen until its lease has expired and B has its permit. A then writes and releases
+summary: A and C take the two permits of a semaphore. A is paused until its lease has expired and B has its permit. A then writes and releases
 why: |
   A semaphore with a free permit lets B in whatever happens to A.
 clients: [A, B, C, D]
@@ -29,7 +29,7 @@ steps:
 excuse:
   - properties: [mutex]
     unnoticeable: true
-    why: a frozen client cannot notice that its lease ends
+    why: a paused client cannot notice that its lease ends
   - properties: [fence]
     without: [token]
     why: a resource that gets no token has nothing to compare

@@ -26,5 +26,5 @@ expected:
     calls: [acquire]
     may-occur: true
     kind: defect
-    why: A worker starts its job however long the answer took, also after the job's lock has expired.
+    why: A worker starts its job however long the response took, also after the job's lock has expired.
     source: classes/worker.js, Worker.processJob

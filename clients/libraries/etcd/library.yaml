@@ -23,14 +23,14 @@ locks:
         cause: late answer
         calls: [acquire]
         kind: defect
-        why: Lock reports success however long its last answer took, also after the session has ended.
+        why: Lock reports success however long its last response took, also after the session has ended.
         source: concurrency/mutex.go, Mutex.Lock
       - property: mutex
         cause: held on while cut off
         calls: [no call]
         may-occur: true
         kind: defect
-        why: The client counts a lease from the answer to its renewal and checks it once a second, so it reports a loss up to a second late.
+        why: The client counts a lease from the response to its renewal and checks it once a second, so it reports a loss up to a second late.
         source: lease.go, recvKeepAlive and deadlineLoop
   - name: etcd-read-write
     summary: etcd's experimental RWMutex
@@ -63,5 +63,5 @@ locks:
         calls: [no call]
         may-occur: true
         kind: defect
-        why: The client counts a lease from the answer to its renewal and checks it once a second, so it reports a loss up to a second late.
+        why: The client counts a lease from the response to its renewal and checks it once a second, so it reports a loss up to a second late.
         source: lease.go, recvKeepAlive and deadlineLoop

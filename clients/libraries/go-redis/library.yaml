@@ -19,5 +19,5 @@ expected:
     cause: late answer
     calls: [acquire]
     kind: defect
-    why: A plain SetNX reports success however long the answer took, also after the lease has ended.
+    why: A plain SetNX reports success however long the response took, also after the lease has ended.
     source: the adapter's Acquire, in clients/go/goredis/main.go

@@ -21,5 +21,5 @@ expected:
     cause: late answer
     calls: [acquire]
     kind: defect
-    why: Lock reports success however long the answer took, also after the lease has ended.
+    why: Lock reports success however long the response took, also after the lease has ended.
     source: lock/internal/table/locker.go, Locker.Lock

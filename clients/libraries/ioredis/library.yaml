@@ -13,5 +13,5 @@ expected:
     cause: late answer
     calls: [acquire]
     kind: defect
-    why: A plain SET NX reports success however long the answer took, also after the lease has ended.
+    why: A plain SET NX reports success however long the response took, also after the lease has ended.
     source: the adapter's acquire, in clients/node/ioredis.js

@@ -19,5 +19,5 @@ expected:
     cause: late answer
     calls: [acquire]
     kind: defect
-    why: acquire reports success however long the answer took, also after the lease has ended.
+    why: acquire reports success however long the response took, also after the lease has ended.
     source: mongodb-lock.js, Lock.prototype.acquire

@@ -17,7 +17,7 @@ expected:
     cause: late answer
     calls: [acquire]
     kind: defect
-    why: acquire reports success however long the answer took, also after the lease has ended.
+    why: acquire reports success however long the response took, also after the lease has ended.
     source: redis/lock.py and redis/asyncio/lock.py, Lock.acquire
 locks:
   - name: redis-py

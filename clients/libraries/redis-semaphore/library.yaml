@@ -30,7 +30,7 @@ locks:
         cause: late answer
         calls: [acquire]
         kind: defect
-        why: tryAcquire reports success however long the answer took, also after the lease has ended.
+        why: tryAcquire reports success however long the response took, also after the lease has ended.
         source: lib/Lock.js, tryAcquire
       - property: liveness
         cause: crashed
@@ -53,7 +53,7 @@ locks:
         cause: late answer
         calls: [acquire]
         kind: defect
-        why: tryAcquire reports success however long the answer took, also after the lease has ended.
+        why: tryAcquire reports success however long the response took, also after the lease has ended.
         source: lib/Lock.js, tryAcquire
       - property: lease
         cause: too many holders

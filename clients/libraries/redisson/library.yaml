@@ -27,7 +27,7 @@ locks:
             calls: [acquire]
             may-occur: true
             kind: defect
-            why: tryLock reports success however long the answer took, also after the lease has ended.
+            why: tryLock reports success however long the response took, also after the lease has ended.
             source: RedissonLock.java, tryLock
     expected: [] # it passes
   - name: redisson-fair

@@ -21,7 +21,7 @@ expected:
     cause: held on while cut off
     calls: [no call]
     kind: defect
-    why: A renewal times out at the end of the new lease, and not of the present one, so a cut-off holder stops half a lease late.
+    why: A renewal times out at the end of the new lease, and not of the present one, so a partitioned holder stops half a lease late.
     source: rueidislock/lock.go, monitoring in locker.try
   - property: lease
     cause: granted twice

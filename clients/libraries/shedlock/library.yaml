@@ -44,7 +44,7 @@ locks:
         cause: late answer
         calls: [acquire]
         kind: defect
-        why: lock reports success however long the answer took, also after the lease has ended.
+        why: lock reports success however long the response took, also after the lease has ended.
         source: StorageBasedLockProvider.java, doLock
   - name: shedlock-client-clock
     summary: ShedLock on JDBC, with its default of the clients' clocks
@@ -71,7 +71,7 @@ locks:
         cause: late answer
         calls: [acquire]
         kind: defect
-        why: lock reports success however long the answer took, also after the lease has ended.
+        why: lock reports success however long the response took, also after the lease has ended.
         source: StorageBasedLockProvider.java, doLock
       - *extension
       - property: lease
@@ -132,5 +132,5 @@ locks:
         cause: late answer
         calls: [acquire]
         kind: defect
-        why: lock reports success however long the answer took, also after the lease has ended.
+        why: lock reports success however long the response took, also after the lease has ended.
         source: InternalRedisLockProvider.java, lock

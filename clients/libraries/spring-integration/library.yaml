@@ -26,7 +26,7 @@ locks:
         cause: late answer
         calls: [acquire]
         kind: defect
-        why: tryLock reports success however long the answer took, also after the lease has ended.
+        why: tryLock reports success however long the response took, also after the lease has ended.
         source: JdbcLockRegistry.java, JdbcLock.tryLock
   - name: spring-integration-redis
     summary: Spring Integration's RedisLockRegistry
@@ -61,7 +61,7 @@ locks:
         calls: [acquire]
         may-occur: true
         kind: defect
-        why: tryLock reports success however long the answer took, also after the lease has ended.
+        why: tryLock reports success however long the response took, also after the lease has ended.
         source: RedisLockRegistry.java, RedisLock.tryRedisLock
       - property: liveness
         cause: not freed by release

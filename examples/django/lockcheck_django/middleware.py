@@ -16,7 +16,7 @@ class TestClientMiddleware(MiddlewareMixin):  # type: ignore[misc]
         if "HTTP_X_LOCKCHECK_CHECKPOINT" in request.META:
             return HttpResponse(status=204)
         if "HTTP_X_LOCKCHECK_UNREACHED" in request.META:
-            return HttpResponse("A test of this route does not work against a copy. See tests.log.", status=424)
+            return HttpResponse("A test of this route does not work against a replica. See tests.log.", status=424)
         request._dont_enforce_csrf_checks = "HTTP_X_LOCKCHECK_CSRF" not in request.META
         request.META.update(json.loads(request.META.get("HTTP_X_LOCKCHECK_ENVIRON", "{}")))
         for kind in ("user", "token"):  # of force_authenticate in Django REST framework

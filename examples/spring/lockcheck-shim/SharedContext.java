@@ -114,7 +114,7 @@ public class SharedContext implements ApplicationContextInitializer<Configurable
         String address = shared.split("/")[2];
         try (Connection connection = source.getConnection()) {
             if (!connection.getMetaData().getURL().contains("//" + address + "/")) {
-                throw new IllegalStateException("lockcheck: the bean " + name + " leads to another database than the copies use."
+                throw new IllegalStateException("lockcheck: the bean " + name + " leads to another database than the replicas use."
                         + " Build it from a property, and set that property under env in lockcheck.yaml");
             }
         } catch (SQLException e) {

@@ -34,10 +34,10 @@ const (
 var Table = []Excuse{
 	{
 		Name:        "frozen-waiter",
-		Fault:       "a freeze of a client during its acquire",
+		Fault:       "a pause of a client during its acquire",
 		Whom:        "that client. If it keeps a deadline, it must not believe beyond that deadline",
 		Lasts:       "for the grant that this acquire returns",
-		MustNotHide: "a client that accepts a grant whose answer the network has held back for longer than the lease",
+		MustNotHide: "a client that accepts a grant whose response the network has delayed for longer than the lease",
 		Covers:      map[spec.Rule]cover{spec.Overlap: frozenWaiter, spec.HeldWhileCut: frozenWaiter, spec.UsedUp: frozenWaiter, spec.ExpiredGrant: frozenAcquire},
 	}, {
 		Name:        "busy-holder",
@@ -66,7 +66,7 @@ var Table = []Excuse{
 		Fault:       "a fault on a client, which may leave it a grant that it does not know or cannot give back",
 		Whom:        "all clients",
 		Lasts:       "until the acquire that the fault hit has failed, but at most for the limit of a hanging call. Without a lease: until the fault is over",
-		MustNotHide: "a lock whose lease does not expire while its holder is cut off",
+		MustNotHide: "a lock whose lease does not expire while its holder is partitioned",
 		Covers:      map[spec.Rule]cover{spec.RefusedWhileFree: strandedGrant, spec.ReaderRefused: strandedGrant},
 	}, {
 		Name:        "disturbance",
@@ -81,7 +81,7 @@ var Table = []Excuse{
 	}, {
 		Name:  "recovery",
 		Fault: "any fault. The death of another client counts only for a waiter's progress, and a message that is overtaken only if it waits for a quarter of a lease",
-		Whom:  "all clients, because one that is frozen or cut off may block the others with an open transaction",
+		Whom:  "all clients, because one that is paused or partitioned may block the others with an open transaction",
 		Lasts: "until a lease after the fault, and 5 s longer if the fault may have broken connections. For the calls of a client whose " +
 			"connections may be broken: until a call of the same sort has worked again",
 		MustNotHide: "a library that loses an undisturbed lock, long after a reset",
@@ -94,7 +94,7 @@ var Table = []Excuse{
 	}, {
 		Name:        "cancelled",
 		Fault:       "none: a wait has reached its limit, and its client may have abandoned an open request",
-		Whom:        "that wait, if its answer names no exception, if it was shorter than 50 ms, or if another wait of its client was refused at its limit",
+		Whom:        "that wait, if its response names no exception, if it was shorter than 50 ms, or if another wait of its client was refused at its limit",
 		Lasts:       "for that call",
 		MustNotHide: "a library that throws whenever a wait times out",
 		Covers:      map[spec.Rule]cover{spec.Exception: cancelled},
@@ -121,11 +121,11 @@ var Table = []Excuse{
 		Covers:      map[spec.Rule]cover{spec.RefusedWhileFree: ownLimit},
 	}, {
 		Name:  "unanswered-request",
-		Fault: "an acquire or a renewal without an answer, which the service may grant at any later time",
+		Fault: "an acquire or a renewal without a response, which the service may grant at any later time",
 		Whom:  "all clients. For an unnoticed loss, only the client that sent the request",
 		Lasts: "a refusal of a free lock: once, for one lease, or for ever if nothing limits a grant. A release or a shutdown: if the request came " +
 			"within the time that the rule looks back. A dead holder, an unnoticed loss or a waiter: for ever",
-		MustNotHide: "a lock that stays taken for many leases after one lost answer",
+		MustNotHide: "a lock that stays taken for many leases after one lost response",
 		Covers: map[spec.Rule]cover{
 			spec.RefusedWhileFree: ghostGrant, spec.ReaderRefused: ghostGrant, spec.UnnoticedLoss: ownRequest,
 			spec.NotReleased: recentRequest, spec.KeptAtExit: recentRequest, spec.KeptForDead: anyRequest,

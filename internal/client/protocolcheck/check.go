@@ -102,7 +102,7 @@ func Run(ctx context.Context, o Options) error {
 		{"readers share the lock, and a writer has it alone", (*check).checkShared},
 		{"close releases the client's locks", (*check).checkShutdown},
 		{"a lease ends unless the client renews it", (*check).checkLeaseEnd},
-		{"a frozen client continues when it thaws", (*check).checkFreeze},
+		{"a paused client continues when it resumes", (*check).checkFreeze},
 		{"end is answered", (*check).checkEnd},
 		{"close ends the client", (*check).checkClose},
 		{"the end of its standard input ends the client", (*check).checkEndOfInput},
@@ -439,11 +439,11 @@ func (c *check) checkWrite() {
 		case r.query.Get("value") != "v &":
 			c.reportWrong(fmt.Sprintf("the resource got the value %q, want %q: use the url as it is", r.query.Get("value"), "v &"), e.messages())
 		case (e.Token != nil || e.Type == history.OK && token != "") && tokenText(e.Token) != token:
-			c.reportWrong(fmt.Sprintf("the resource got the token %q, but the answer says %q", token, tokenText(e.Token)), e.messages())
+			c.reportWrong(fmt.Sprintf("the resource got the token %q, but the response says %q", token, tokenText(e.Token)), e.messages())
 		case c.a.hello.Can(client.CanToken) && c.token != nil && token != fmt.Sprint(*c.token):
 			c.reportWrong(fmt.Sprintf("the write carried the token %q, but the grant's token is %d: add &token=N to the url", token, *c.token), e.messages())
 		case t.status == 409 && !strings.Contains(e.Error, "a reason"):
-			c.report(Note, "the answer does not pass on why the resource rejected the write", e.messages())
+			c.report(Note, "the response does not pass on why the resource rejected the write", e.messages())
 		}
 	}
 	if c.stopped {

@@ -216,7 +216,7 @@ func (p *peer) noAnswer(request, why string) *faulty {
 	case broken != nil:
 		f.why = broken.Error()
 	case len(rest) > 0:
-		f.why = "its answer has no newline at the end: write each answer as one line, and flush it"
+		f.why = "its response has no newline at the end: write each response as one line, and flush it"
 	case exited:
 		f.why = "it exited (" + p.exitDescription() + ")"
 	default:
@@ -292,7 +292,7 @@ func (p *peer) awaitAnswer(ctx context.Context, r client.Request, request string
 				return nil, &faulty{why: fmt.Sprintf("it wrote more than %d lines that nobody asked for", maxStray), messages: e.messages(), fatal: true}
 			}
 		case <-timeout.C:
-			return nil, p.noAnswer(request, fmt.Sprintf("it gave no answer for %v: does it flush its output after each line?", patience))
+			return nil, p.noAnswer(request, fmt.Sprintf("it gave no response for %v: does it flush its output after each line?", patience))
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
 		}
@@ -303,14 +303,14 @@ func (p *peer) awaitAnswer(ctx context.Context, r client.Request, request string
 // line is a loss notice instead.
 func (p *peer) parse(e *exchange, line []byte, r client.Request) (answer bool, err error) {
 	if !json.Valid(line) {
-		return false, errors.New("it wrote a line that is not JSON: only answers may go to standard output, logs go to standard error")
+		return false, errors.New("it wrote a line that is not JSON: only responses may go to standard output, logs go to standard error")
 	}
 	var head struct {
 		ID json.RawMessage `json:"id"`
 		F  any             `json:"f"`
 	}
 	if json.Unmarshal(line, &head) != nil {
-		return false, errors.New("it wrote a line that is not an answer, which is a JSON object")
+		return false, errors.New("it wrote a line that is not a response, which is a JSON object")
 	}
 	if string(head.ID) == "null" {
 		head.ID = nil
@@ -322,7 +322,7 @@ func (p *peer) parse(e *exchange, line []byte, r client.Request) (answer bool, e
 		return false, client.Validate(client.CrashNote, line)
 	}
 	if head.ID == nil {
-		return false, errors.New("its line has no id: an answer repeats the id of its request")
+		return false, errors.New("its line has no id: a response repeats the id of its request")
 	}
 	// The id is read alone, because an answer with another wrong field still ends the exchange.
 	answered, err := client.Parse(fmt.Appendf(nil, `{"id":%s}`, head.ID))
@@ -333,19 +333,19 @@ func (p *peer) parse(e *exchange, line []byte, r client.Request) (answer bool, e
 	case id < p.awaited && id > 0:
 		return false, fmt.Errorf("it answered request %d a second time", id)
 	case id != p.awaited:
-		return false, fmt.Errorf("it answered request %d, but request %d was open: an answer repeats the id of its request", id, p.awaited)
+		return false, fmt.Errorf("it answered request %d, but request %d was open: a response repeats the id of its request", id, p.awaited)
 	}
 	response, err := client.Parse(line)
 	if err != nil {
-		return true, fmt.Errorf("its answer has a field of a wrong kind: %w", err)
+		return true, fmt.Errorf("its response has a field of a wrong kind: %w", err)
 	}
 	switch response.Type {
 	case history.OK, history.Fail, history.Info:
 	default:
-		return true, fmt.Errorf(`its answer has the type %q, not "ok", "fail" or "info"`, response.Type)
+		return true, fmt.Errorf(`its response has the type %q, not "ok", "fail" or "info"`, response.Type)
 	}
 	if err := client.Validate(client.AnswerTo(r.F, response.Type), line); err != nil {
-		return true, fmt.Errorf("its answer has a field of a wrong kind: %s", reason(err))
+		return true, fmt.Errorf("its response has a field of a wrong kind: %s", reason(err))
 	}
 	e.Response = response
 	return true, nil

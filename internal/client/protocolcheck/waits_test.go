@@ -109,7 +109,7 @@ func TestBlockCancelAndEnd(t *testing.T) {
 		{"none", cancel, protocolcheck.Right, ""},
 		{"none", end, protocolcheck.Right, ""},
 		{"limited", block, protocolcheck.Wrong, `B answered fail, want ok: it declares "block"`},
-		{"deaf", cancel, protocolcheck.Wrong, "its acquire was cancelled, but it gave no answer"},
+		{"deaf", cancel, protocolcheck.Wrong, "its acquire was cancelled, but it gave no response"},
 		{"leaky", cancel, protocolcheck.Wrong, "must not reach a later one"},
 		{"endless", end, protocolcheck.Wrong, `it states "ends"`},
 	} {

@@ -69,7 +69,7 @@ func Describe(ctx context.Context, c *program.Config) (*Project, error) {
 	case c.Port > 0:
 		return nil, fmt.Errorf("%s: the service has a port but no request. Add a request. To test a worker, a job or a scheduler instead, remove the port and name it with --service", c.Place("port"))
 	case !c.Once && c.Load == "" && c.Subject == "" && p.takesRequests():
-		return nil, errors.New("what should the copies do? Add a request, such as --request 'POST /orders', or your tests with --tests, or --load for a worker, or --once for a job. " +
+		return nil, errors.New("what should the replicas do? Add a request, such as --request 'POST /orders', or your tests with --tests, or --load for a worker, or --once for a job. " +
 			"A scheduler needs only --service")
 	}
 	c.Subject, c.Port, c.Name, c.Backend = p.Subject, p.Port, cmp.Or(c.Name, p.Subject), program.NoServer

@@ -40,7 +40,7 @@ const web = `web: {image: shop, ports: ["80:8000"], depends_on: [db]}`
 
 func TestRoles(t *testing.T) {
 	for text, want := range map[string]string{
-		web + ` | gui: {image: adminer, ports: [8080], depends_on: [db]}`:                       `web under test: two copies, on port 8000 .* gui runs as`,
+		web + ` | gui: {image: adminer, ports: [8080], depends_on: [db]}`:                       `web under test: two replicas, on port 8000 .* gui runs as`,
 		web + ` | frontend: {image: site, ports: [3000], environment: [DB_HOST=db]}`:            `web under test`,
 		web + ` | tasks: {image: shop, command: celery -A shop worker, expose: [9100]}`:         `tasks takes part`,
 		web + ` | schema: {image: shop, command: ./manage.py migrate, depends_on: [db]}`:        `schema runs once`,
@@ -53,7 +53,7 @@ func TestRoles(t *testing.T) {
 		web + ` | fill: {image: postgres, command: psql -h db -U postgres -f /rows.sql}`:        `fill runs once`,
 		web + ` | edge: {image: traefik, volumes: ["/var/run/docker.sock:/docker.sock:ro"]}`:    `edge left out`,
 		web + ` | admin: {image: shop, ports: [9000], depends_on: [db]}`:                        `Choose --service admin or --service web`,
-		`a: {image: shop, command: sh -c "migrate && gunicorn --worker-class x -b 0.0.0.0:81"}`: `a under test: two copies, on port 81`,
+		`a: {image: shop, command: sh -c "migrate && gunicorn --worker-class x -b 0.0.0.0:81"}`: `a under test: two replicas, on port 81`,
 		`a: {image: shop, ports: [3000, 9229]}`:                                                 `on port 3000`,
 		`a: {image: shop, ports: [3000, 4000], healthcheck: {test: "curl localhost:4000"}}`:     `on port 4000`,
 		`a: {image: shop, ports: [3000, 4000]}`:                                                 `compose.yaml:3: a has the ports 3000, 4000: .* --port`,
@@ -75,7 +75,7 @@ func TestFlagsChooseRoles(t *testing.T) {
 		`worker stops`:                      func(c *program.Config) { c.Without = []string{"worker"} },
 		`--without: db has another role`:    func(c *program.Config) { c.Without = []string{"db"} },
 		`--without: .*"workr".*worker`:      func(c *program.Config) { c.Without = []string{"workr"} },
-		`what should the copies do`:         func(c *program.Config) { c.Requests = nil },
+		`what should the replicas do`:         func(c *program.Config) { c.Requests = nil },
 		`--service: .*"wep".*web`:           func(c *program.Config) { c.Subject = "wep" },
 		`--service: db has another role`:    func(c *program.Config) { c.Subject = "db" },
 		`--backend: the servers come from`:  func(c *program.Config) { c.Backend = "redis" },

@@ -34,7 +34,7 @@ const (
 )
 
 var roleTexts = map[Role]string{
-	UnderTest:  "under test: two copies",
+	UnderTest:  "under test: two replicas",
 	Companion:  "takes part, through its own proxies",
 	Readable:   "server whose data is compared",
 	Replaced:   "replaced by {api}",

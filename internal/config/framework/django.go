@@ -34,7 +34,7 @@ var djangoShim = []struct{ name, purpose string }{
 	{"tasks.py", "sends Celery's tasks to the worker"},
 	{"runs.py", "finds the tests that use the test client"},
 	{"client.py", "sends their requests to lockcheck"},
-	{"middleware.py", "lets a copy accept those requests"},
+	{"middleware.py", "lets a replica accept those requests"},
 	{"database.py", "restores the data after each test"},
 }
 
@@ -128,7 +128,7 @@ func (d djangoProject) notes() (notes []string) {
 		add("The database is %s. If production has another one, change that word in lockcheck.yaml.", d.SQL)
 	}
 	if d.sharedCache {
-		add("One of your settings files has a cache on a server, so the copies share a cache in Redis. If production has none, change SHARED_CACHE in %s/settings.py.", djangoPackage)
+		add("One of your settings files has a cache on a server, so the replicas share a cache in Redis. If production has none, change SHARED_CACHE in %s/settings.py.", djangoPackage)
 	}
 	if d.CeleryApp != "" {
 		add("A Celery worker runs the tasks of %s, with Redis as its broker.", d.CeleryApp)

@@ -178,7 +178,7 @@ func (n *nodeProject) noteTestFiles(users []string) {
 	})
 	if altering != nil {
 		n.note("Mocks, or an application of their own, are in these tests: %s.\n"+
-			"The requests go to a copy without them. If such a test fails, leave it out in the field tests.", nodeFileList(altering))
+			"The requests go to a replica without them. If such a test fails, leave it out in the field tests.", nodeFileList(altering))
 	}
 }
 

@@ -158,7 +158,7 @@ func (n *nodeProject) addMode(env *nodeVariables, tests nodeTests, server nodeCo
 		env.add(nodeVariable{Name: "NODE_ENV", Value: nodeLiteral(mode)})
 		return ""
 	}
-	n.note("%s does not start the server in tests, so the copies get NODE_ENV=development.", guarded[0])
+	n.note("%s does not start the server in tests, so the replicas get NODE_ENV=development.", guarded[0])
 	env.add(nodeVariable{Name: "NODE_ENV", Value: "development"})
 	return "NODE_ENV=" + nodeLiteral(shell.Quote(mode)) + " "
 }
@@ -221,7 +221,7 @@ func (n *nodeProject) addSettings(env *nodeVariables, commands []nodeCommand, se
 		switch {
 		case nodeSigningKey.MatchString(name) && !ofTests.has(name):
 			value := "made-up-for-lockcheck-" + strings.ToLower(name) + "-0123456789"
-			env.add(nodeVariable{name, value, "Both copies and the tests must sign with the same keys."})
+			env.add(nodeVariable{name, value, "Both replicas and the tests must sign with the same keys."})
 		case nodeRateLimit.MatchString(name) && !ofTests.has(name):
 			env.add(nodeVariable{name, "1000000", "lockcheck repeats each request many times."})
 		case nodeDatabaseTLS.MatchString(name) && turnedOn.has(name):

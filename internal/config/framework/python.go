@@ -41,7 +41,7 @@ func (g pythonGateway) starter(p Project) (starter.Starter, error) {
 	s.Files = append(s.Files, starter.File{Path: settings.FileName, Purpose: "says how to start the application and its tests", Text: description})
 	s.Notes = []string{
 		fmt.Sprintf("The commands and the variables in %s are guesses. Check its fields setup, program and env.", settings.FileName),
-		"The tests must use the database of the copies, and commit what they write. A mock in their process does not reach a copy.",
+		"The tests must use the database of the replicas, and commit what they write. A mock in their process does not reach a replica.",
 	}
 	return s, errors.Join(errShim, errTemplate, errDescription)
 }

@@ -21,9 +21,9 @@ const springShim = "lockcheck-shim"
 
 var springShimFiles = []struct{ name, purpose string }{
 	{"prepare.sh", "unpacks your jar, and compiles the shim"},
-	{"start.sh", "starts a copy"},
-	{"SharedContext.java", "gives the tests the copies' database"},
-	{"Forwarder.java", "sends the tests' requests to a copy"},
+	{"start.sh", "starts a replica"},
+	{"SharedContext.java", "gives the tests the replicas' database"},
+	{"Forwarder.java", "sends the tests' requests to a replica"},
 	{"RequestText.java", "turns MockMvc's requests into HTTP"},
 	{"Rollback.java", "undoes a @Transactional test"},
 	{"TestRules.java", "skips tests that cannot work this way"},

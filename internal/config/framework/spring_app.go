@@ -164,7 +164,7 @@ func (a springApp) checkServers() error {
 	case a.servers.SQL != "":
 		return nil
 	case a.uses(`:(h2|hsqldb|derby|sqlite-jdbc)$`):
-		return errors.New("the application has only an embedded database, such as H2, and two copies need a server that they share: " + drivers)
+		return errors.New("the application has only an embedded database, such as H2, and two replicas need a server that they share: " + drivers)
 	case a.uses(`jpa|jdbc|mybatis|jooq`), !a.servers.Redis:
 		return errors.New("the build names no database that lockcheck can start: " + drivers)
 	}

@@ -52,7 +52,7 @@ func (a springApp) fixedAddresses() (places []string) {
 
 func (a springApp) addressNote() string {
 	return listNote("These places seem to name a server in a way that lockcheck.yaml cannot override:", a.fixedAddresses(),
-		"The copies would use your own server, so the field \"setup\" stops the test. Read one address from a\n"+
+		"The replicas would use your own server, so the field \"setup\" stops the test. Read one address from a\n"+
 			"property in each place, set that property under \"env\", and then remove \"setup\".")
 }
 
@@ -90,7 +90,7 @@ func (a springApp) optionsNote() string {
 		return ""
 	}
 	_, dropped := a.urlOptions()
-	return listNote("The copies will not get these options of spring.datasource.url:", dropped,
+	return listNote("The replicas will not get these options of spring.datasource.url:", dropped,
 		"If one of them changes what a statement does, add it to the URLs under \"env\".")
 }
 
@@ -98,7 +98,7 @@ func (a springApp) profileNote() string {
 	if a.profiles == nil {
 		return ""
 	}
-	return "The copies will run with SPRING_PROFILES_ACTIVE=" + strings.Join(a.profiles, ",") + ". Check that this leaves your locks turned on."
+	return "The replicas will run with SPRING_PROFILES_ACTIVE=" + strings.Join(a.profiles, ",") + ". Check that this leaves your locks turned on."
 }
 
 // switchesNote names what the tests' settings turn off, because the copies get these settings too.
@@ -112,7 +112,7 @@ func (a springApp) switchesNote() string {
 			keys = append(keys, s.key)
 		}
 	}
-	return listNote("Your tests' settings turn something off, and will do so in the copies too:", keys,
+	return listNote("Your tests' settings turn something off, and will do so in the replicas too:", keys,
 		"If the verdict depends on one of these, set it under \"env\" as it is in production.")
 }
 
@@ -145,7 +145,7 @@ func (a springApp) otherServersNote() string {
 	const others = `kafka|amqp|rabbit|rocketmq|activemq|artemis|pulsar|mongo|elasticsearch|cassandra|couchbase|neo4j|r2dbc|curator|zookeeper|hazelcast|nacos`
 	return listNote("lockcheck.yaml starts no server for these libraries:", a.libraries(others),
 		"lockcheck neither compares nor restores the data there, and refuses connections to your own servers. Point\n"+
-			"the copies at servers for tests under \"env\" and \"allow-host\", or test your compose file instead.")
+			"the replicas at servers for tests under \"env\" and \"allow-host\", or test your compose file instead.")
 }
 
 // springStaysInProcess matches what keeps the requests of a test from reaching a copy.
@@ -177,6 +177,6 @@ func (a springApp) mocksNote() string {
 	if !mentions(bootTests, `@(Mock(ito)?Bean|WithMockUser|WithUserDetails)\b`) {
 		return ""
 	}
-	return "Some tests use mock beans or mock logins, which do not reach a copy. The shim skips such tests, and\n" +
+	return "Some tests use mock beans or mock logins, which do not reach a replica. The shim skips such tests, and\n" +
 		"lockcheck does not race their requests. tests.log in the output folder names each one."
 }

@@ -206,7 +206,7 @@ func TestInitSpring(t *testing.T) {
 		"tests on H2 without migrations": {
 			bootFlyway,
 			springFileSet{bootTestProperties: "spring.flyway.enabled=false\nspring.jpa.hibernate.ddl-auto=create\nspring.jpa.database-platform=H2Dialect\nlocks.enabled=false"},
-			[]string{`SPRING_FLYWAY_ENABLED: "true"`, `DATABASE_PLATFORM: ""`, "!ddl-auto=", "optional:file:src/test/resources/", "copies too:\n  locks.enabled\nIf"},
+			[]string{`SPRING_FLYWAY_ENABLED: "true"`, `DATABASE_PLATFORM: ""`, "!ddl-auto=", "optional:file:src/test/resources/", "replicas too:\n  locks.enabled\nIf"},
 		},
 		"nothing creates the tables": {bootWeb + "org.postgresql:postgresql", nil, []string{"Nothing seems to create your tables"}},
 		"the tests' profile":         {bootPostgres, springFileSet{bootTest: `@ActiveProfiles({"test", "fast"})`}, []string{`PROFILES_ACTIVE: "test,fast"`}},

@@ -40,11 +40,11 @@ func (a springApp) urlOptions() (kept, dropped []string) {
 func (a springApp) variables() (groups []springVariables) {
 	for _, group := range []springVariables{
 		{"The database: lockcheck's server replaces the one in your properties.", a.sqlVariables()},
-		{"The tables are created once, before the second copy and the tests start.", a.schemaVariables()},
+		{"The tables are created once, before the second replica and the tests start.", a.schemaVariables()},
 		{"Redis: lockcheck's server replaces the one in your properties.", a.redisVariables()},
-		{"Mail goes to lockcheck's stand-in.", a.mailVariables()},
-		{"The copies get the settings that your tests expect, such as the key that signs tokens.", a.testVariables()},
-		{"Each copy needs its own ports, plain HTTP, and no servers but lockcheck's.", a.serverVariables()},
+		{"Mail goes to lockcheck's stub.", a.mailVariables()},
+		{"The replicas get the settings that your tests expect, such as the key that signs tokens.", a.testVariables()},
+		{"Each replica needs its own ports, plain HTTP, and no servers but lockcheck's.", a.serverVariables()},
 		{"Stack traces in the log give a finding its source lines.", a.logVariables()},
 	} {
 		maps.DeleteFunc(group.Values, func(name, _ string) bool { return !variableName.MatchString(name) })

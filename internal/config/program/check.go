@@ -88,9 +88,9 @@ func (c *Config) Check() error {
 	case c.Idle != "" && c.Idle == c.Work:
 		wrong("idle", errors.New("it is the same as --work, so each line would end the work that it shows. For a service that locks in each request, use --request instead"))
 	case sources > 1:
-		errs = append(errs, errors.New("choose one of {payload}, --probe and --work to show that a copy works"))
+		errs = append(errs, errors.New("choose one of {payload}, --probe and --work to show that a replica works"))
 	case sources == 0 && !c.Once && !c.ByData() && errors.Join(errs...) == nil:
-		errs = append(errs, errors.New("nothing would show that a copy works: let the program run {payload} under its lock, or add --probe or --work. If it does its job and ends, add --once. If it is a service, add --tests or --request. A worker or a scheduler needs a server for its data"))
+		errs = append(errs, errors.New("nothing would show that a replica works: let the program run {payload} under its lock, or add --probe or --work. If it does its job and ends, add --once. If it is a service, add --tests or --request. A worker or a scheduler needs a server for its data"))
 	}
 	return errors.Join(errs...)
 }
@@ -203,13 +203,13 @@ func (c *Config) checkPlaceholders(field string, texts ...string) error {
 				return fmt.Errorf("{%s} is the address at which lockcheck records requests: add --tests or --browse", name)
 			}
 		case slices.Contains(ofCopy, name) && field == testsField:
-			return fmt.Errorf("{%s} belongs to one copy: let the tests send their requests to {%s}", name, BaseURL)
+			return fmt.Errorf("{%s} belongs to one replica: let the tests send their requests to {%s}", name, BaseURL)
 		case name == Payload && !ofProgram:
 			return fmt.Errorf("only the program can run {%s}: pass it in an argument or in --env", name)
 		case slices.Contains(standIns, name) && !c.ByData():
 			return fmt.Errorf("{%s}: %w", name, errNotByData)
 		case slices.Contains(ofCopy, name) && !ofProgram && field != "probe" && field != requestField:
-			return fmt.Errorf("{%s} belongs to one copy, but this command runs once for both: name the copies as A and B", name)
+			return fmt.Errorf("{%s} belongs to one replica, but this command runs once for both: name the replicas as A and B", name)
 		case !slices.Contains(slices.Concat(ofLock, ofData, ofCopy, standIns, []string{Dir, Payload}), name):
 			known := slices.Concat([]string{Payload, Dir, Copy, FreePort(1)}, ofLock)
 			if strings.Contains(name, ".") {

@@ -36,7 +36,7 @@ func (c *Compose) fields() []settings.Field {
 		{Name: SubjectField, Doc: "service of the compose file to test (default: lockcheck picks the service, if there is only one candidate)", Value: &c.Subject},
 		{Name: "port", Doc: "container port on which the tested service takes requests (default: its only port)", Value: &c.Port},
 		{Name: StoreField, Doc: "say which database a service of the compose file runs, if lockcheck does not recognise its image. Give SERVICE=SOFTWARE, where SOFTWARE is redis, postgres, mariadb, mysql or etcd", Value: settings.List{To: &c.Stores, Split: words}},
-		{Name: API, Doc: "outside APIs to replace with lockcheck's stand-in, which is a server that records the calls. Give host names such as api.stripe.com, or services of your compose file. This flag needs a compose file. If you have none, set the API's URL to {api} in your program", Value: settings.List{To: &c.Replaced, Split: words}},
+		{Name: API, Doc: "outside APIs to replace with lockcheck's stub, which is a server that records the calls. Give host names such as api.stripe.com, or services of your compose file. This flag needs a compose file. If you have none, set the API's URL to {api} in your program", Value: settings.List{To: &c.Replaced, Split: words}},
 		{Name: AllowField, Doc: "outside hosts that the containers or a confined program may call, as HOST:PORT. A HOST without a port allows ports 80 and 443", Value: settings.List{To: &c.Allowed, Split: words}},
 	}
 }

@@ -63,7 +63,7 @@ func TestMistakesNameTheirLine(t *testing.T) {
 		start + "data: redlock":                  ":4: data: redlock is not a single server",
 		start + "nodes: 2":                       ":1: backend: redis cannot have 2 servers",
 		start + "setup: psql {data.url}":         ":4: setup: {data.url} needs a second server",
-		start + "invariant: test {port1}":        ":4: invariant: {port1} belongs to one copy",
+		start + "invariant: test {port1}":        ":4: invariant: {port1} belongs to one replica",
 		start + "setup: awk '{print}'":           `write \{print}`,
 		start + "probe: a\nwork: b":              "choose one of",
 		start + "parallel: 10001":                ":4: parallel: 10001 is above the limit of 10000",

@@ -50,8 +50,8 @@ func (s *Service) fields() []settings.Field {
 		{Name: "refused", Doc: "regular expression that matches your service's refusals, such as 'sold out'. Use this flag if a refusal has a misleading status, such as 200 or 500. For a job, the expression should match the last lines that the job prints when it does not get the lock", Value: &s.Refused},
 		{Name: "ignore", Doc: "data in which differences do not count. Give TABLE or TABLE.COLUMN for stored data, or answer.FIELD for a field of a response. '*' matches any text", Value: settings.List{To: &s.Ignore, Split: words}},
 		{Name: "strict-sessions", Doc: "report a finding if a login that a fault interrupted leaves an unused session in the database. By default, lockcheck tolerates such a session if it belongs to Django, express-session, Flask-Session, Laravel, Rails or Spring Session", Value: &s.StrictSessions},
-		{Name: "api-answer", Doc: "response that the stand-in API gives, as '[METHOD] [PATH] STATUS [BODY]'", Value: settings.List{To: &s.Answers}},
-		{Name: MockField, Doc: "your own mock server, to which the stand-in API forwards the calls. Give its URL. If the mock is a service of your compose file, give SERVICE[:PORT] instead. With HOST=SERVICE[:PORT], the mock gets only the calls to HOST", Value: settings.List{To: &s.Mocks}},
+		{Name: "api-answer", Doc: "response that the stub API gives, as '[METHOD] [PATH] STATUS [BODY]'", Value: settings.List{To: &s.Answers}},
+		{Name: MockField, Doc: "your own mock server, to which the stub API forwards the calls. Give its URL. If the mock is a service of your compose file, give SERVICE[:PORT] instead. With HOST=SERVICE[:PORT], the mock gets only the calls to HOST", Value: settings.List{To: &s.Mocks}},
 		{Name: "linger", Doc: "how long to watch for background work after a service has responded (default 5.25s)", Value: &s.Linger},
 		{Name: "reset", Doc: "shell command that restores the starting data between test cases. You need it for a database that lockcheck cannot restore by itself, such as MongoDB", Value: &s.Reset, Command: true},
 	}
@@ -156,7 +156,7 @@ func (c *Config) checkService(wrong func(field string, err error)) {
 		wrong(CommandField, errors.New("a service is judged by its requests and its data: leave out {payload}, or --request"))
 	}
 	if !c.Contained() && !usesPort(slices.Concat(c.Command, c.Env)...) {
-		wrong(c.requestSource(), errors.New("each copy must listen on its own port: pass {port1} to the program, for example with --env PORT={port1}"))
+		wrong(c.requestSource(), errors.New("each replica must listen on its own port: pass {port1} to the program, for example with --env PORT={port1}"))
 	}
 	for _, text := range c.Requests {
 		wrong(requestField, c.checkRequest(text, false))
@@ -187,7 +187,7 @@ func (c *Config) checkRequest(text string, prepares bool) error {
 
 // FixedAddress returns the error for a command that sends a request to a host outside the test.
 func FixedAddress(host string) error {
-	return fmt.Errorf("the command has the fixed address %s, which is no copy: write http://127.0.0.1:{port1} in its place", host)
+	return fmt.Errorf("the command has the fixed address %s, which is no replica: write http://127.0.0.1:{port1} in its place", host)
 }
 
 var (

@@ -167,7 +167,7 @@ func (c *Client) value(name string) (string, error) {
 		if value, found := answer.part(m[2]); found {
 			return value, nil
 		}
-		return "", errors.New("that answer has no such part, so name a header, or a path into JSON such as body.$.items[0].id")
+		return "", errors.New("that response has no such part, so name a header, or a path into JSON such as body.$.items[0].id")
 	}
 	for _, set := range c.cookies {
 		for _, cookie := range c.jar.Cookies(site(set.Path)) {

@@ -143,7 +143,7 @@ func TestFurtherFormsInFiles(t *testing.T) {
 
 		{login + "GET /{{in.response.body.$.carts[0].id}}", "GET /12345678901234567890"},
 		{login + "GET {{in.response.headers.location}}", "GET /carts/3"},
-		{login + "GET /{{in.response.body.$.x}}", "a.http:4: {{in.response.body.$.x}} has no value: that answer…"},
+		{login + "GET /{{in.response.body.$.x}}", "a.http:4: {{in.response.body.$.x}} has no value: that response…"},
 		{"GET /{{in.response.body.id}}", "a.http:1: {{in.response.body.id}} has no value: …--prepare"},
 		{"POST /login\n\n> {% client.global.set('id', response.body.token) %}\n###\nGET /{{id}}", "GET /made-up"},
 

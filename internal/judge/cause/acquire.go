@@ -13,7 +13,7 @@ import (
 // This file has the flaws in how a lock is taken.
 
 const (
-	onlyOnYes     = "Report a grant only if the server's answer says so. Treat an error, a timeout and a refusal as not granted, and release what an unanswered request may have taken."
+	onlyOnYes     = "Report a grant only if the server's response says so. Treat an error, a timeout and a refusal as not granted, and release what an unanswered request may have taken."
 	readOwner     = "Read the owner back before you report a grant, or connect without CLIENT_FOUND_ROWS: with that flag, the count includes a row that did not change."
 	needMajority  = "Require a yes from more than half of all servers, and count a server that does not answer as a no."
 	sameName      = "Derive the name or number of the lock from its key alone, in the same way in every process."
@@ -48,7 +48,7 @@ func grantedWithoutAnswer(e *evidence) *finding {
 			return &finding{cause: h.Process + " reported a grant although no request of it reached a server.", repair: onlyOnYes}
 		}
 		last := asked[len(asked)-1]
-		return &finding{cause: fmt.Sprintf("%s got no answer to %v, and reported a grant.", h.Process, last), repair: onlyOnYes, harmful: calls{last}}
+		return &finding{cause: fmt.Sprintf("%s got no response to %v, and reported a grant.", h.Process, last), repair: onlyOnYes, harmful: calls{last}}
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ const (
 	closeSession = "If an unlock fails, repeat it or close its connection: the session keeps the lock through the error."
 	keepRenewing = "Go on renewing after an error, until the server says that the lock is lost. If you give up, tell the holder."
 	forgetErrors = "Undo on every path what a failed call has taken or counted, such as a connection of the pool or a number of failures. Ask the servers again at the next call."
-	reportError  = "Report a lease only if the server's answer says so. After an error, repeat the request or report the failure."
+	reportError  = "Report a lease only if the server's response says so. After an error, repeat the request or report the failure."
 )
 
 // mishandledError applies if the story has answered a call with an error, and the wire shows what the client made of it.

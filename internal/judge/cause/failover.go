@@ -15,7 +15,7 @@ import (
 
 const (
 	findPrimary = "Look up the primary again for each new connection, and drop a connection on which the server says that it is a replica."
-	checkWait   = "Compare the answer to WAIT with the number of replicas. If it is lower, delete the key and report that the acquire failed."
+	checkWait   = "Compare the response to WAIT with the number of replicas. If it is lower, delete the key and report that the acquire failed."
 )
 
 func isFailover(f verdict.Fault) bool { return f.Kind == "failover" }
@@ -100,7 +100,7 @@ func countsResentAcquire(e *evidence) *finding {
 			continue
 		}
 		return &finding{
-			cause:  fmt.Sprintf("%s had no answer to %v, and sent its %v again. The server carried out both, so one acquire counted twice.", holder, wait, first),
+			cause:  fmt.Sprintf("%s had no response to %v, and sent its %v again. The server carried out both, so one acquire counted twice.", holder, wait, first),
 			repair: idempotent, harmful: calls{again}, context: calls{first, wait},
 		}
 	}

@@ -170,7 +170,7 @@ func releasedTwice(e *evidence) *finding {
 		})
 		if again != nil && e.fault(first.op.Call, again.Sent, e.on(a.Process)) != nil {
 			return &finding{
-				cause:  fmt.Sprintf("%s had no answer to its %v, and sent it again. The server carried out both, so one release counted twice.", a.Process, first),
+				cause:  fmt.Sprintf("%s had no response to its %v, and sent it again. The server carried out both, so one release counted twice.", a.Process, first),
 				repair: rememberRelease, harmful: calls{first, again},
 			}
 		}

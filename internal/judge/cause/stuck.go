@@ -214,7 +214,7 @@ func acquiredTwice(e *evidence) *finding {
 		return nil
 	}
 	return &finding{
-		cause:  fmt.Sprintf("%s had no answer to its %v, and sent it again. The server carried out both, and the lock stayed taken after the release.", first.Client, first),
+		cause:  fmt.Sprintf("%s had no response to its %v, and sent it again. The server carried out both, and the lock stayed taken after the release.", first.Client, first),
 		repair: idempotent, harmful: calls{again}, context: calls{first},
 	}
 }

@@ -15,7 +15,7 @@ import (
 
 const (
 	deleteUntilGone = "Repeat the delete of your node, in the background if need be, until the node is gone or the session has ended. A session outlives a broken connection, and so do its nodes."
-	findOwnNode     = "Mark the node with a random id. If a create gets no answer, look for that id after reconnecting, and use or delete the node that has it."
+	findOwnNode     = "Mark the node with a random id. If a create gets no response, look for that id after reconnecting, and use or delete the node that has it."
 	alwaysDelete    = "Delete your node at each release, and whenever an acquire ends without the lock: after a refusal, a timeout or an error."
 	ephemeralNode   = "Create the node as ephemeral, so that the server deletes it when the session of its client ends."
 	listAgain       = "Report a grant only if getChildren shows your node as the lowest. List the children again after each watch event: the node before yours may have been only a waiter's."

@@ -37,8 +37,8 @@ func (f *facts) caveats(rep *checker.Report) []string {
 		return nil
 	}
 	return map[string][]string{
-		worklog.ByProbe: {"this relies on the probe: it must fail on a copy that only waits"},
-		worklog.ByLog:   {"this relies on --work: a copy that only waits must print no such line. If a copy frees the lock between two of them, name the line at which it stops with --idle"},
+		worklog.ByProbe: {"this relies on the probe: it must fail on a replica that only waits"},
+		worklog.ByLog:   {"this relies on --work: a replica that only waits must print no such line. If a replica frees the lock between two of them, name the line at which it stops with --idle"},
 	}[f.program.Evidence]
 }
 
@@ -49,7 +49,7 @@ func (f *facts) stalledProxies() []mistake {
 		return nil
 	}
 	return []mistake{{
-		why: fmt.Sprintf("lockcheck and its proxies did not run for %v, which may have cost a copy its lease: run fewer other programs, or lower --parallel",
+		why: fmt.Sprintf("lockcheck and its proxies did not run for %v, which may have cost a replica its lease: run fewer other programs, or lower --parallel",
 			time.Duration(f.stall).Round(time.Millisecond)),
 		explains: []string{checker.Mutex, checker.Liveness},
 	}}

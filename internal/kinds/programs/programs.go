@@ -161,7 +161,7 @@ func (s *search) untested(format string, n int) {
 func (s *search) duringWork() []copies.Story {
 	overtakings, left := s.plan.Overtakings()
 	if s.twoAtOnce {
-		s.test.Result.Notes = append(s.test.Result.Notes, "no fault was tried, because two copies work at once even without one")
+		s.test.Result.Notes = append(s.test.Result.Notes, "no fault was tried, because two replicas work at once even without one")
 	} else if left > 0 {
 		s.untested("interleavings at %d repeated requests", left)
 	}

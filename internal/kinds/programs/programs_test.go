@@ -44,7 +44,7 @@ func TestWhenTheStoriesOfAProgramProveTooLittle(t *testing.T) {
 		"no fault can hit this program":     {nil, 1, []played{calm, calm}},
 		"faults proved anything: cut":       {nil, 1, []played{calm, killed, missed}},
 		"no story tested a property of":     {[]string{checker.State}, 1, []played{calm, killed}},
-		"nothing shows what the copies did": {nil, 1, []played{{"", explore.Passed, ended(checker.Liveness, "")}}},
+		"nothing shows what the replicas did": {nil, 1, []played{{"", explore.Passed, ended(checker.Liveness, "")}}},
 		"after a kill took 30.0 s":          {nil, 30, []played{calm, killed}},
 	} {
 		all, total := newTally(), &explore.Total{}

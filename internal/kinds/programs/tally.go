@@ -94,7 +94,7 @@ func (t *tally) conclude(r *explore.Total, spec run.Spec) {
 		r.Reasons = append(r.Reasons, "no story tested a property of --gate: a program has mutex with evidence of work, state with --invariant, and liveness")
 	}
 	if untested(checker.Mutex) && untested(checker.State) {
-		r.Reasons = append(r.Reasons, "nothing shows what the copies did to the data: add --invariant, or one of {payload}, --probe and --work")
+		r.Reasons = append(r.Reasons, "nothing shows what the replicas did to the data: add --invariant, or one of {payload}, --probe and --work")
 	}
 	moved := t.takeovers.Longest(worklog.FaultWord(worklog.Cut))+t.takeovers.Longest(worklog.FaultWord(worklog.Freeze)) > 0
 	// A dead holder's lock is free at once, or at the end of its lease.

@@ -26,7 +26,7 @@ import (
 
 // startWithRecording records the tests of an application, and schedules a round for each race candidate of this shard.
 func (s *search) startWithRecording(ctx context.Context) (ok bool, err error) {
-	showStep(s.test, "starting the copies, and recording requests", 0)
+	showStep(s.test, "starting the replicas, and recording requests", 0)
 	tests := s.testsCase()
 	began := time.Now()
 	x, err := s.executors.play(tests, s.pace(ctx))
@@ -142,7 +142,7 @@ func (s *search) reportRecording(app *execute.Application, logs processes.Logs) 
 		result.TestsFailed = s.recorded.Failed
 	case changing == 0 || s.tally.Routes.HasObstacles():
 		if s.saveLogs(logs) {
-			result.Notes = append(result.Notes, "the logs of the tests and the copies are in "+s.test.Out)
+			result.Notes = append(result.Notes, "the logs of the tests and the replicas are in "+s.test.Out)
 		}
 	default: // tests that pass may have skipped some, and only their output says which
 		s.saveLogs(processes.Logs{processes.TestsLog + ".log": logs[processes.TestsLog+".log"]})
@@ -160,7 +160,7 @@ func (s *search) reportRecording(app *execute.Application, logs processes.Logs) 
 func (s *search) describeFailedTests(failure string, logs processes.Logs) string {
 	note := fmt.Sprintf("the tests failed (%s), and the requests that they sent were used", failure)
 	if s.saveLogs(logs) {
-		note += ": see " + filepath.Join(s.test.Out, processes.TestsLog+".log") + " and the copies' logs beside it"
+		note += ": see " + filepath.Join(s.test.Out, processes.TestsLog+".log") + " and the replicas' logs beside it"
 	}
 	return note
 }

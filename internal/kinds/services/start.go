@@ -87,7 +87,7 @@ func (s *search) keepLogs(logs processes.Logs) {
 	}
 	dir := filepath.Join(s.test.Out, "serial-runs")
 	if err := errors.Join(os.MkdirAll(dir, 0o755), logs.Save(dir)); err == nil { // mention the logs only if they were saved
-		doubt := "the test ended while the copies started or made their serial runs: see the logs in " + dir
+		doubt := "the test ended while the replicas started or made their serial runs: see the logs in " + dir
 		s.test.Result.Doubts = append(s.test.Result.Doubts, doubt)
 	}
 }

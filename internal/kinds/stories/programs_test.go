@@ -158,7 +158,7 @@ func TestProgramsWithoutAVerdictAreMissingFromThePlan(t *testing.T) {
 	ps.done = 5
 	total := &explore.Total{Coverage: reports.Coverage{Grid: reports.Grid{}, Missing: map[string]int{}}}
 	ps.describe(total)
-	if want := "7 of 12 pairs of situation and move (random-program 7)"; total.Untested() != want {
+	if want := "7 of 12 pairs of state and move (random-program 7)"; total.Untested() != want {
 		t.Errorf("got %q, want %q", total.Untested(), want)
 	}
 }

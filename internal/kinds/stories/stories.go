@@ -371,7 +371,7 @@ func (s *search) conclude(t *explore.Total) {
 	s.describeHooks(t)
 	t.Spec, t.Assumed = s.subject, s.lock.Assumed
 	t.Legend = explore.Legend{
-		Title: "Moves", Row: "move", Plain: "by itself", Cell: "in how many of the planned situations stories made the move, whether they then passed or failed",
+		Title: "Moves", Row: "move", Plain: "by itself", Cell: "in how many of the planned states stories made the move, whether they then passed or failed",
 	}
 	for _, m := range moves.List() {
 		t.Legend.Rows = append(t.Legend.Rows, explore.Term{Name: m.Name, Meaning: m.Summary})

@@ -407,7 +407,7 @@ func TestAShortBudgetSaysWhatIsMissing(t *testing.T) {
 	s := virtualStories(t, "plain", false)
 	s.Budget = time.Nanosecond
 	c := tell(t, s).Coverage
-	if c.Stories != explore.FewestVerdicts || c.Covered == 0 || !strings.Contains(c.Untested(), "pairs of situation and move (") {
+	if c.Stories != explore.FewestVerdicts || c.Covered == 0 || !strings.Contains(c.Untested(), "pairs of state and move (") {
 		t.Errorf("%s; not tested: %s", c, c.Untested())
 	}
 }

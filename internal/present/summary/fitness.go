@@ -39,7 +39,7 @@ const (
 // Clauses of headlines.
 const (
 	protectsData = "it protects data that checks its token"
-	ifLateGrant  = "if the answer to an acquire takes longer than the lease"
+	ifLateGrant  = "if the response to an acquire takes longer than the lease"
 )
 
 // unavailable has the words for the violations that checker.Risk does not describe.

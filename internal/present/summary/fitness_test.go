@@ -57,11 +57,11 @@ func TestTheHeadlineSaysWhatTheLockIsGoodFor(t *testing.T) {
 		refused = "liveness: holder refused (renew)"
 		stuck   = "liveness: never freed (release: delete)"
 
-		ifLate   = "if the answer to an acquire takes longer than the lease"
+		ifLate   = "if the response to an acquire takes longer than the lease"
 		narrow   = "Failed in one narrow case: not safe to work " + ifLate
 		protects = "it protects data that checks its token"
 		taken    = "Failed on availability: the lock can stay taken although nobody holds it; "
-		part     = "only 20 of 100 planned pairs of situation and move were tested"
+		part     = "only 20 of 100 planned pairs of state and move were tested"
 	)
 	partial := func(x *lockTest) { x.total.Covered = 20 }
 	endedEarly := func(x *lockTest) { x.result.Cut = true }

@@ -41,7 +41,7 @@ To fix
   idle on redis, fenced: Inconclusive: nobody contended
 
 No lock of this kind prevents
-  A holder that is frozen, cut off or late cannot know in time that its lock is gone.
+  A holder that is paused, partitioned or late cannot know in time that its lock is gone.
 
 Not tested
   cut-holder
@@ -99,7 +99,7 @@ func TestSaveReplacesOnlyOurOwnPage(t *testing.T) {
 
 func TestAHeadlineSaysHowLittleWasTested(t *testing.T) {
 	for covered, want := range map[int]string{
-		82:  "Passed in part: only 82 of 572 planned pairs of situation and move were tested.",
+		82:  "Passed in part: only 82 of 572 planned pairs of state and move were tested.",
 		560: "Passed: no problem found with using it to work.",
 	} {
 		c := reports.Coverage{Planned: 572, Covered: covered}
@@ -121,7 +121,7 @@ func TestTheGravestFindingComesFirst(t *testing.T) {
 		s.Add(r)
 	}
 	add("late", checker.Mutex, reports.Narrow)
-	if got := s.Text(""); !strings.HasPrefix(got, "Failed in one narrow case: not safe to work if the answer to an acquire takes longer than the lease.") {
+	if got := s.Text(""); !strings.HasPrefix(got, "Failed in one narrow case: not safe to work if the response to an acquire takes longer than the lease.") {
 		t.Error(got)
 	}
 	add("paused", checker.Lease, reports.LongDelay)
@@ -132,7 +132,7 @@ func TestTheGravestFindingComesFirst(t *testing.T) {
 	for _, f := range s.worstFirst() {
 		order = append(order, f.run.Scenario)
 	}
-	if got := s.Text(""); strings.Join(order, " ") != "calm killed paused late" || !strings.HasPrefix(got, "Failed: ") || !strings.Contains(got, "    takes: no fault\n    also in: paused too\n") {
+	if got := s.Text(""); strings.Join(order, " ") != "calm killed paused late" || !strings.HasPrefix(got, "Failed: ") || !strings.Contains(got, "    trigger: no fault\n    also in: paused too\n") {
 		t.Errorf("the order is %v:\n%s", order, got)
 	}
 }

@@ -179,7 +179,7 @@ func (e entry) lines() []string {
 	add("repair:", r.Story().Advice)
 	add(" ", r.TrialText())
 	add("if the difference does no harm, add this to lockcheck.yaml:", r.IgnoreLine())
-	add("takes:", r.Takes)
+	add("trigger:", r.Takes)
 	add("call:", r.Call())
 	add("at lease:", r.AtLease)
 	if r.Seen != nil {

@@ -181,7 +181,7 @@ func (f *Failure) data() (names []string) {
 func (f *Failure) tell(kind Kind) string {
 	text := fmt.Sprintf("no serial run fails like this, but the request to %s got %s", f.Copy, f.Said)
 	if f.Crashed {
-		text = fmt.Sprintf("copy %s crashed without a fault: %s", f.Copy, f.Said)
+		text = fmt.Sprintf("replica %s crashed without a fault: %s", f.Copy, f.Said)
 	} else if kind == Job {
 		return fmt.Sprintf("each serial run succeeds, but %s failed, and was not refused the lock: %s", f.Copy, f.Said)
 	}

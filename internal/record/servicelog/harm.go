@@ -85,7 +85,7 @@ func (l *Log) tell(differences []Difference, nearest Serial, answersFit bool) st
 	for _, a := range nearest.Answers {
 		want = append(want, a.String())
 	}
-	answers := "the answers were " + strings.Join(got, ", ")
+	answers := "the responses were " + strings.Join(got, ", ")
 	if !answersFit {
 		answers += ", where one request after another gets " + strings.Join(want, ", ")
 	}

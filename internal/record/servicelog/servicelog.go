@@ -236,7 +236,7 @@ func (l *Log) readNote(e history.Event, origin int64) (err error) {
 	case modelEvent:
 		err = decode(&l.Model)
 		if err == nil && slices.ContainsFunc(l.Serial, func(s Serial) bool { return len(s.Order) != len(s.Answers) }) {
-			return errors.New("a run must have one answer for each request")
+			return errors.New("a run must have one response for each request")
 		}
 	case requestEvent:
 		var r Request

@@ -42,17 +42,17 @@ type faultName struct {
 }
 
 var faultNames = []faultName{
-	{Overtaking, "overtake", "%s held back"},
-	{Cut, "cut", "%s cut off"},
+	{Overtaking, "overtake", "%s delayed"},
+	{Cut, "cut", "%s partitioned"},
 	{Reset, "reset", "%s's connections reset"},
-	{Freeze, "freeze", "%s frozen"},
+	{Freeze, "freeze", "%s paused"},
 	{Terminate, "sigterm", "%s sent SIGTERM"},
 	{Kill, "kill", "%s killed"},
 	{KillMain, "kill-main", "%s's main process killed"},
 	{Restart, "restart", "the server restarted under %s"},
 	{Failover, "failover", "a failover under %s"},
 	{APIError, "api-error", "%s getting an error from the API"},
-	{APITimeout, "api-timeout", "%s getting no answer from the API"},
+	{APITimeout, "api-timeout", "%s getting no response from the API"},
 	{APIConflict, "api-conflict", "%s's call still in progress in the API"},
 }
 

@@ -108,7 +108,7 @@ func (l *Log) Takeover() (time.Duration, error) {
 		}
 	}
 	if len(at) == 0 || Lasts(f.Kind) && slices.Min(at) > f.To {
-		return 0, errors.New("no other copy took over")
+		return 0, errors.New("no other replica took over")
 	}
 	return time.Duration(slices.Min(at) - f.From), nil
 }

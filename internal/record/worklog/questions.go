@@ -9,7 +9,7 @@ type Question struct {
 
 // The four questions about a program.
 var (
-	OverlapQuestion   = Question{"Did two copies work at once?", "mutex", "No", "Yes"}
+	OverlapQuestion   = Question{"Did two replicas work at once?", "mutex", "No", "Yes"}
 	InvariantQuestion = Question{"Does the invariant hold afterwards?", "state", "Yes", "No"}
 	RecoveryQuestion  = Question{"Does a later run succeed without help?", "liveness", "Yes", "No"}
 	TakeoverQuestion  = Question{Text: "How long did the takeover take?"}

@@ -51,6 +51,6 @@ func (t Takeovers) Unmoved(lease time.Duration) string {
 	if lease == 0 || !triedCut && !triedFreeze || len(cut)+len(frozen) > 0 {
 		return ""
 	}
-	return fmt.Sprintf("no copy took over from one that was cut off or frozen for longer than the lease of %v, so those stories prove nothing: "+
+	return fmt.Sprintf("no replica took over from one that was partitioned or paused for longer than the lease of %v, so those stories prove nothing: "+
 		"state the real lease with --ttl, or leave it out if the lock ends only with its connection", lease)
 }

@@ -44,7 +44,7 @@ func TestReadJoinsTheEventsOfAProgram(t *testing.T) {
 	if l := Read(events); !reflect.DeepEqual(l, want) {
 		t.Errorf("got  %+v\nwant %+v", l, want)
 	}
-	if got := want.Situation(); got != "A frozen at request 2 [DEL k]" {
+	if got := want.Situation(); got != "A paused at request 2 [DEL k]" {
 		t.Errorf("the situation is %q", got)
 	}
 	if l := Read(events[1:]); l != nil {

@@ -26,7 +26,7 @@ func Etcd() []backends.Backend {
 	member := func(name, summary string) backends.Backend {
 		b := onEtcd(name, summary)
 		b.Traits = []string{backends.Lease, backends.Token, backends.Durable}
-		b.Apart = "it exists only to [repeat Jepsen's test of etcd](../track-record.md#jepsens-results-repeated)"
+		b.Apart = "it exists only to repeat Jepsen's test of etcd"
 		return b
 	}
 	return []backends.Backend{

@@ -28,7 +28,7 @@ func init() {
 		Open:    func(context.Context, backends.Config) (backends.Client, error) { return nil, ErrNoClient },
 		Command: func() ([]string, error) { return nil, ErrNoClient },
 		Traits:  []string{backends.Lease},
-		Apart:   "you must [supply the server](../servers.md#any-server) and the adapter",
+		Apart:   "you must supply the server and the adapter",
 	})
 }
 

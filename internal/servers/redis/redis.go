@@ -193,7 +193,7 @@ func (r *redis) Time(ctx context.Context) (now time.Time, err error) {
 		}
 		var seconds, micros int64
 		if _, err := fmt.Sscan(fmt.Sprintln(answer...), &seconds, &micros); err != nil {
-			return fmt.Errorf("the answer to TIME is %v: %w", answer, err)
+			return fmt.Errorf("the response to TIME is %v: %w", answer, err)
 		}
 		now = time.Unix(seconds, micros*int64(time.Microsecond))
 		return nil

@@ -50,12 +50,12 @@ func ask[T any](c conn, command ...string) (answer T, err error) {
 	}
 	raw, err := c.client.Do(command...)
 	if err != nil {
-		return answer, fmt.Errorf("no answer to %s: %w", command[0], err)
+		return answer, fmt.Errorf("no response to %s: %w", command[0], err)
 	}
 	parsed, err := proto.Parse(raw)
 	answer, ok := parsed.(T)
 	if err != nil || !ok {
-		return answer, fmt.Errorf("the answer to %s is %q", command[0], strings.TrimSpace(raw))
+		return answer, fmt.Errorf("the response to %s is %q", command[0], strings.TrimSpace(raw))
 	}
 	return answer, nil
 }

@@ -110,7 +110,7 @@ func (s *Stack) Bypass(name string) error {
 			if _, accepted := s.copies[name].opened.Load(x.Local.Port()); x.Listens {
 				s.copies[name].opened.Store(x.Local.Port(), true) // an accepted connection can outlive its listener
 			} else if !accepted && slices.Contains(server.addresses, x.Remote.Addr()) {
-				s.noteEscape("a copy goes around the proxies: it has got the address of %s from DNS or another server, and not from /etc/hosts", server.Service)
+				s.noteEscape("a replica goes around the proxies: it has got the address of %s from DNS or another server, and not from /etc/hosts", server.Service)
 			}
 		}
 	}

@@ -201,7 +201,7 @@ func (s *server) Time() (time.Time, error) {
 	}
 	var seconds, micros int64
 	if _, err := fmt.Sscanf(fmt.Sprint(answer), "[%d %d]", &seconds, &micros); err != nil {
-		return time.Time{}, fmt.Errorf("answer to TIME: %w", err)
+		return time.Time{}, fmt.Errorf("response to TIME: %w", err)
 	}
 	return time.Unix(seconds, micros*1000), nil
 }

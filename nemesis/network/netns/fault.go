@@ -19,7 +19,7 @@ func init() {
 		Needs:     []string{nemesis.Namespaces},
 		Params: map[string]string{
 			"direction": "which packets to drop: those sent to the targets (`to`), those sent by the targets (`from`), or `both` (the default)",
-			"peers":     "the nodes that the targets are cut off from, such as `etcd-2,etcd-3`. The default is all other nodes",
+			"peers":     "the nodes that the targets are partitioned from, such as `etcd-2,etcd-3`. The default is all other nodes",
 		},
 		New: newDrop,
 	})

@@ -120,7 +120,7 @@ func text(err error) string {
 func reply(control *net.UnixConn, a answer, file *os.File) {
 	message, err := json.Marshal(a)
 	if err != nil || len(message) > maxMessage {
-		message = []byte(`{"error":"the hub's answer can't be sent"}`)
+		message = []byte(`{"error":"the hub's response can't be sent"}`)
 	}
 	var rights []byte
 	if file != nil {

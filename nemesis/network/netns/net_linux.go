@@ -147,7 +147,7 @@ func (n *Net) receive() (answer, *os.File, error) {
 	buf, rights := make([]byte, maxMessage), make([]byte, unix.CmsgSpace(4))
 	size, nr, _, _, err := n.control.ReadMsgUnix(buf, rights)
 	if err != nil || size == 0 {
-		return answer{}, nil, fmt.Errorf("the network's hub gave no answer (%v)%s", err, n.lastWords())
+		return answer{}, nil, fmt.Errorf("the network's hub gave no response (%v)%s", err, n.lastWords())
 	}
 	var file *os.File
 	if nr > 0 {
@@ -160,7 +160,7 @@ func (n *Net) receive() (answer, *os.File, error) {
 	}
 	var a answer
 	if err := json.Unmarshal(buf[:size], &a); err != nil {
-		return a, file, fmt.Errorf("the network's hub gave a wrong answer: %w", err)
+		return a, file, fmt.Errorf("the network's hub gave a wrong response: %w", err)
 	}
 	if a.Error != "" {
 		return a, file, errors.New(a.Error)
@@ -261,7 +261,7 @@ func (n *Net) change(flows []Flow, do func(Flow)) error {
 			}
 		}
 		if f.From == f.To {
-			return fmt.Errorf("%s: a node can't be cut off from itself", f)
+			return fmt.Errorf("%s: a node can't be partitioned from itself", f)
 		}
 		receivers[f.To] = true
 	}

@@ -63,7 +63,7 @@ func socketInode(local, remote *net.TCPAddr) (uint32, error) {
 		return 0, unix.Errno(-int32(native.Uint32(answer[nlmsgHeader:])))
 	}
 	if n < diagInode+4 {
-		return 0, errors.New("the kernel's answer is too short")
+		return 0, errors.New("the kernel's response is too short")
 	}
 	inode := native.Uint32(answer[diagInode:])
 	if inode == 0 {

@@ -50,7 +50,7 @@ const (
 )
 
 func (f Fate) String() string {
-	return [...]string{"answered", "stopped on its way", "stopped on its way back", "waiting for a connection", "cut off"}[f]
+	return [...]string{"answered", "stopped on its way", "stopped on its way back", "waiting for a connection", "partitioned"}[f]
 }
 
 // Probe opens a probe. If the link refuses it, the error wraps

@@ -27,14 +27,14 @@ type Tally struct {
 func (m *Mesh) Tally(source string, targets []string, want int) (*Tally, error) {
 	t := &Tally{trouble: &Trouble{mesh: m}, want: want, reached: make(chan struct{}), answered: map[string]bool{}}
 	if want < 1 || want > len(targets) {
-		return t, fmt.Errorf("wait for %d answers to %s: it only asks %d servers", want, source, len(targets))
+		return t, fmt.Errorf("wait for %d responses to %s: it only asks %d servers", want, source, len(targets))
 	}
 	links := make([]Link, len(targets))
 	for i, target := range targets {
 		links[i] = Link{source, target}
 	}
 	var err error
-	t.trouble, err = m.trouble("count answers", links, func(id, _ int, l *link) { l.tallies[id] = t })
+	t.trouble, err = m.trouble("count responses", links, func(id, _ int, l *link) { l.tallies[id] = t })
 	return t, err
 }
 

@@ -118,7 +118,7 @@ func TestTalliesThatCannotBe(t *testing.T) {
 		err     string
 	}{
 		{[]string{"s0", "s1"}, 3, "it only asks 2 servers"},
-		{[]string{"s0"}, 0, "0 answers"},
+		{[]string{"s0"}, 0, "0 responses"},
 		{[]string{"s0", "nobody"}, 1, "no link A->nobody"},
 	} {
 		y, err := m.Tally("A", c.targets, c.want)

@@ -1,4 +1,4 @@
-# `lockcheck run` starts two copies of the program, and disturbs one. `lockcheck program --help`
+# `lockcheck run` starts two replicas of the program, and disturbs one. `lockcheck program --help`
 # explains all fields and placeholders. Paths are relative to this file.
 
 # The server of the lock, such as redis or postgres. etcd is built into lockcheck.

@@ -1,4 +1,4 @@
-# `lockcheck run` starts two copies of the service, and lets requests overlap. Their answers and the data must
+# `lockcheck run` starts two replicas of the service, and lets requests overlap. Their responses and the data must
 # be those of one request after another. `lockcheck program --help` explains all fields and placeholders.
 
 # The server of the lock, such as redis or postgres. etcd is built into lockcheck.
@@ -17,6 +17,6 @@ confine: true
 # Each request meets itself and the others. A curl command or a .http file works too.
 request:
   - 'POST /orders {"customer": "ada"}'
-# This runs once. The requests can use the fields of its answer.
+# This runs once. The requests can use the fields of its response.
 # prepare: 'POST /login {"user": "ada"}'
 # header: "Authorization: Bearer $token"

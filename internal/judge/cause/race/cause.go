@@ -84,7 +84,7 @@ func (e *evidence) mishap() string {
 	}
 	return cmp.Or(map[string]string{
 		worklog.Kill: "A was killed", worklog.KillMain: "A's main process was killed", worklog.Terminate: "A got SIGTERM", worklog.Reset: "A lost a connection",
-		servicelog.LostAnswer: "A lost an answer", worklog.Restart: "the server restarted", worklog.Failover: "the server failed over",
+		servicelog.LostAnswer: "A lost a response", worklog.Restart: "the server restarted", worklog.Failover: "the server failed over",
 		worklog.APIError: "the API gave A an error", worklog.APITimeout: "the API did not answer A", worklog.APIConflict: "the API still worked on A's call",
 	}[e.Fault()], "A was slow")
 }

@@ -15,7 +15,7 @@ const (
 	lockFirst  = "Take a lock that needs no table, such as an advisory lock, before the first look at the schema or the data."
 	recordTick = "Record each tick under its scheduled time, with a unique index, in the transaction that has its effect."
 	readLater  = "Take the lock before the transaction begins, or use READ COMMITTED."
-	deliberate = "If a failure is a deliberate refusal, give its answer the header Retry-After, or name it with --refused."
+	deliberate = "If a failure is a deliberate refusal, give its response the header Retry-After, or name it with --refused."
 	noEvidence = "The calls do not show the cause"
 )
 
@@ -31,15 +31,15 @@ var (
 var (
 	noLock       = &flaw{name: "No lock", text: "nothing keeps {other} out between {own}'s {first} and its {second}.", repair: "{protect}"}
 	noLockInside = &flaw{name: "No lock", text: "{own} sends {first} and {second} in one transaction, but that does not keep {other} out between them.", repair: "{protect}"}
-	noSharedLock = &flaw{name: "No shared lock", text: "one copy handles these requests one at a time, but nothing keeps the other copy out before {second}.", repair: "{protect}"}
+	noSharedLock = &flaw{name: "No shared lock", text: "one replica handles these requests one at a time, but nothing keeps the other replica out before {second}.", repair: "{protect}"}
 	lockedLate   = &flaw{name: "Read before the lock", text: "{own} sent {first} before it had the lock from {lock}, and relied on the result after {other} had changed the data.",
 		repair: "Take the lock first: send {first} again after {lock}, and check that result."}
 	unlockedEarly = &flaw{name: "Write after the lock", text: "{own}'s lock from {lock} ends with {first}, so {other} gets in before {second}.",
 		repair: "Keep the lock until {second} has taken effect."}
 	releasedBetween = &flaw{name: unlockedEarly.name, text: "{own} releases {held} after {first}, so {other} gets in before {second}.",
 		repair: unlockedEarly.repair, ownEdges: true}
-	lateRead = &flaw{name: "Late read", text: "{own} sent {second} after its lock from {lock} had ended, so its answer shows what {other} had changed by then. The data is right.",
-		repair: "If the answer must show the result of its own request, send {second} under the lock, or use what the write returns.", ownEdges: true}
+	lateRead = &flaw{name: "Late read", text: "{own} sent {second} after its lock from {lock} had ended, so its response shows what {other} had changed by then. The data is right.",
+		repair: "If the response must show the result of its own request, send {second} under the lock, or use what the write returns.", ownEdges: true}
 	releasedUnused = &flaw{name: "Release before the work", text: "{own} took {held} and released it again before {first}, so {other} gets in before {second}.",
 		repair: "Keep the lock until {second} has taken effect. In asynchronous code, wait for the work before the release: look for a missing `await`."}
 	lockOutsideTransaction = &flaw{name: "Lock outside a transaction", text: "{lock} locks only until its transaction ends, and {own} had begun none on that connection.",
@@ -69,11 +69,11 @@ var (
 
 // Flaws that the calls show without a window.
 var (
-	stateInProcess = &flaw{name: "State in each process", text: "a copy remembers its own requests, but not those of the other. Two copies go wrong even without overlap.",
+	stateInProcess = &flaw{name: "State in each process", text: "a replica remembers its own requests, but not those of the other. Two replicas go wrong even without overlap.",
 		repair: "Keep that state in the database or in Redis, and check it in the statement or the transaction that writes.", ownEdges: true}
-	stateWithinCopy = &flaw{name: "State shared within a copy", text: "two requests in one process disturbed each other, and the same overlap on two copies did no harm.",
+	stateWithinCopy = &flaw{name: "State shared within a replica", text: "two requests in one process disturbed each other, and the same overlap on two replicas did no harm.",
 		repair: "Look for a variable, a client or a transaction that all requests share, and give each request its own."}
-	lockWithinCopy = &flaw{name: "Lock shared within a copy", text: "{lock} did not keep apart two requests of one process.",
+	lockWithinCopy = &flaw{name: "Lock shared within a replica", text: "{lock} did not keep apart two requests of one process.",
 		repair: "Give each request its own connection, lock object and owner id. A lock of a session or an owner lets that session or owner in again."}
 	successWithoutWork = &flaw{name: "Success without the work", text: "{own} was refused the lock by {first}, and answered with success.",
 		repair: "Wait for the lock, or answer with 409. If the body says that the request was refused, name its text with --refused.", ownEdges: true}
@@ -88,13 +88,13 @@ var (
 		repair: "Send {first} and {second} in one transaction, and roll it back after that error.", ownEdges: true}
 	commitIgnored = &flaw{name: "Success after a rejected commit", text: "the server refused {own}'s {second}, so its {first} is gone, but {own} answered with success.",
 		repair: "Answer only when the commit has succeeded: wait for its result, and retry the whole transaction or fail if the server rejects it.", ownEdges: true}
-	timerInEachCopy = &flaw{name: "Timer in each copy", text: "A and B both sent {first}, and nothing kept the second from the tick.", repair: recordTick}
-	lockForgetsTick = &flaw{name: "Lock forgets the tick", text: "{lock} keeps two copies apart, but the later one gets it when it is free again, and repeats the tick.", repair: recordTick, ownEdges: true}
+	timerInEachCopy = &flaw{name: "Timer in each replica", text: "A and B both sent {first}, and nothing kept the second from the tick.", repair: recordTick}
+	lockForgetsTick = &flaw{name: "Lock forgets the tick", text: "{lock} keeps two replicas apart, but the later one gets it when it is free again, and repeats the tick.", repair: recordTick, ownEdges: true}
 	pooledSession   = &flaw{name: "Session lock behind a pooler", text: "{lock} belongs to a session of the server, which PgBouncer lends to another client after each transaction. " +
 		"That client has the lock too, and an unlock may go to another session.",
 		repair: "Take `pg_advisory_xact_lock` in the transaction that writes, or use a connection that is not pooled by transaction.", ownEdges: true}
 	callWithoutKey = &flaw{name: "Outside call without an idempotency key", text: "both requests sent {outside}.", repair: sendKey}
-	workWithoutKey = &flaw{name: callWithoutKey.name, text: "both copies did the queued work, and sent {outside}.", repair: sendKey}
+	workWithoutKey = &flaw{name: callWithoutKey.name, text: "both replicas did the queued work, and sent {outside}.", repair: sendKey}
 	callWithNewKey = &flaw{name: "Outside call with a new idempotency key each time", text: callWithoutKey.text, repair: sendKey}
 )
 
@@ -114,7 +114,7 @@ var (
 
 // Flaws that a fault shows.
 var (
-	writeRetried = &flaw{name: "Retry of a write", text: "{own} got no answer to {first} and sent it again, but the server carried out both.",
+	writeRetried = &flaw{name: "Retry of a write", text: "{own} got no response to {first} and sent it again, but the server carried out both.",
 		repair: "Make the write idempotent, for example with an id for each request, or turn off the automatic retries of the client library.", ownEdges: true}
 	callRetried       = &flaw{name: writeRetried.name, text: writeRetried.text, repair: sendKey, ownEdges: true}
 	retryWithoutKey   = &flaw{name: callWithoutKey.name, text: "{mishap} after {outside} had taken effect, and the retry sent it again.", repair: sendKey}
@@ -127,7 +127,7 @@ var (
 	noFencing         = &flaw{name: "No fencing", text: "{own}'s lease ended, and {other} took the lock. Nothing stopped {own}'s {second}.", repair: fence}
 	tokenOnlyOnWrites = &flaw{name: "Token only on writes", text: "after a lease had ended, {own} read with {first}, and then {other}'s write took effect. The token in {second} did not notice that.",
 		repair: "Store the token in the row before you read it, and write only if the row still has that token.", ownEdges: true}
-	collision              = &flaw{name: insideStatement.name, text: "a lease ended, and both copies sent {first}. Its check does not see a write that is not committed yet.", repair: lockParent, ownEdges: true}
+	collision              = &flaw{name: insideStatement.name, text: "a lease ended, and both replicas sent {first}. Its check does not see a write that is not committed yet.", repair: lockParent, ownEdges: true}
 	lockLostWithConnection = &flaw{name: "Lock lost with its connection", text: "{own}'s lock from {lock} ended, and it went on with {second} on another connection.",
 		repair: "Lock, read and write on one connection, in one transaction, and do not reconnect within a request."}
 	releaseOnShutdown = &flaw{name: "Release on shutdown", text: "after SIGTERM, {own} gave up its lock while {second} was under way.",
@@ -148,7 +148,7 @@ var (
 var (
 	lockWithoutEnd  = &flaw{name: "Lock without an end", text: "{own} did not release the lock from {first}, and nothing else ends it.", repair: giveExpiry, ownEdges: true}
 	lockOfDeadCopy  = &flaw{name: lockWithoutEnd.name, text: "{mishap}, and nothing ends its lock from {first}.", repair: giveExpiry, ownEdges: true}
-	leadWithoutEnd  = &flaw{name: lockWithoutEnd.name, text: "{mishap}, and no copy got the lead or the next tick.", repair: giveExpiry}
+	leadWithoutEnd  = &flaw{name: lockWithoutEnd.name, text: "{mishap}, and no replica got the lead or the next tick.", repair: giveExpiry}
 	lockKeptByChild = &flaw{name: "Lock kept by a child", text: "A's main process was killed, but a child still has the connection with {first}.",
 		repair: "Make child processes die with their parent, or run the job where all its processes end together, as in a container or a systemd unit.", ownEdges: true}
 	lockNotReleased = &flaw{name: "Lock not released", text: "{own} never freed the lock from {first}.", repair: "Release the lock on every path out of the request, in a finally or defer.", ownEdges: true}

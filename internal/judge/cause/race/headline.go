@@ -35,7 +35,7 @@ func (e *evidence) headline(p *checker.Property, c *cause) (anomaly, text string
 	case kind == servicelog.Error:
 		anomaly = e.serverError()
 	case kind == servicelog.WrongAnswers:
-		anomaly, joint = "Wrong answer", ", and "
+		anomaly, joint = "Wrong response", ", and "
 	case kind == servicelog.Damage && e.Kind != servicelog.Scheduler:
 		anomaly, joint = e.anomaly(c), ", and "
 	case kind == servicelog.HalfDone:

@@ -79,7 +79,7 @@ func (e *evidence) occasionOfWork() string {
 	case e.isBacklog():
 		return last + " came before the work that " + first + " had queued"
 	case holdsWork && len(e.Requests) == 1:
-		return "both copies did the work that " + first + " had queued"
+		return "both replicas did the work that " + first + " had queued"
 	case holdsWork && e.Had(servicelog.WorkRuns):
 		return "the work that " + first + " had queued overlapped with that of " + last
 	case e.Had(servicelog.WorkRuns) && len(e.Requests) == 1:

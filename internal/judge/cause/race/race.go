@@ -132,7 +132,7 @@ func (e *evidence) blamed(c *cause) (_ calls, between string) {
 	case e.hasFault():
 		return edges, "between these two, " + e.mishap()
 	case e.Kind != servicelog.Service:
-		return edges, "the other copy runs here"
+		return edges, "the other replica runs here"
 	case e.Had(servicelog.WorkRuns):
 		return edges, "the queued work runs here"
 	default:

@@ -48,7 +48,7 @@ func (p *player) checkTraffic(r *programCopy) error {
 	case software == "":
 		return nil
 	case r.failure != "":
-		return record.Inconclusive(fmt.Errorf("%s ended before it reached %s: %s. If two copies need the same port or file, give each its own with {port1}, {dir} and {copy}", r.name, software, r.failure))
+		return record.Inconclusive(fmt.Errorf("%s ended before it reached %s: %s. If two replicas need the same port or file, give each its own with {port1}, {dir} and {copy}", r.name, software, r.failure))
 	}
 	return record.Inconclusive(fmt.Errorf("%s sent nothing through its proxy to %s: give it %s, in an argument or with --env, and no other address. For a lock without a server, use --backend memory", r.name, software, placeholder))
 }

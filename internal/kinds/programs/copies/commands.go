@@ -56,7 +56,7 @@ func (p *player) startHelpers() error {
 	}
 	for _, r := range []*programCopy{p.a, p.b} {
 		if p.Alone && p.probe(ctx, r) {
-			return errors.New("the probe succeeds although no copy runs, so it proves nothing. Make it send a request to one copy, for example at {port1}, and fail unless that copy does the work")
+			return errors.New("the probe succeeds although no replica runs, so it proves nothing. Make it send a request to one replica, for example at {port1}, and fail unless that replica does the work")
 		}
 		helpers.Go(func() { p.repeatProbe(ctx, r) })
 	}

@@ -14,7 +14,7 @@ import (
 // by itself and whether the invariant holds.
 func (p *player) end() error {
 	if p.a.execution == nil {
-		return errors.New("the story starts no copy")
+		return errors.New("the story starts no replica")
 	}
 	for _, mend := range p.mends {
 		if err := mend(); err != nil {
@@ -101,7 +101,7 @@ func (p *player) checkFirstRun() error {
 	a := p.a
 	switch {
 	case !p.holds(func() bool { return a.exited }):
-		return fmt.Errorf("the program did not end within %v, without a second copy: raise --timeout, or leave out --once if it is a daemon", p.config.Timeout)
+		return fmt.Errorf("the program did not end within %v, without a second replica: raise --timeout, or leave out --once if it is a daemon", p.config.Timeout)
 	case a.failure != "" || p.Evidence != "" && !p.holds(func() bool { return p.showsWork(a) }):
 		return p.neverWorked(a)
 	}
@@ -114,7 +114,7 @@ func (p *player) checkFirstRun() error {
 func (p *player) checkInvariantAlone() error {
 	broken, err := p.checkInvariant()
 	if broken != "" {
-		return fmt.Errorf("the invariant fails without a second copy, so it says nothing about the lock: %s. Correct the invariant, the set-up or the program", broken)
+		return fmt.Errorf("the invariant fails without a second replica, so it says nothing about the lock: %s. Correct the invariant, the set-up or the program", broken)
 	}
 	return err
 }
@@ -186,7 +186,7 @@ func (p *player) supervise() (stuck string, err error) {
 			return "", p.ctx.Err()
 		}
 		if p.now() > end {
-			return fmt.Sprintf("no copy worked within %v", p.bound().Round(time.Second)), nil
+			return fmt.Sprintf("no replica worked within %v", p.bound().Round(time.Second)), nil
 		}
 		for _, r := range []*programCopy{p.a, p.b} {
 			if p.holds(func() bool { return r.execution == nil || r.exited }) {
@@ -215,7 +215,7 @@ func (p *player) neverWorked(r *programCopy) error {
 		if software, placeholder := p.missedServer(r); software != "" {
 			hint = fmt.Sprintf(". It sent nothing to %s: does it get %s?", software, placeholder)
 		}
-		return p.withCause(fmt.Errorf("the program fails without a second copy: %s%s", r.failure, hint), r.LogName())
+		return p.withCause(fmt.Errorf("the program fails without a second replica: %s%s", r.failure, hint), r.LogName())
 	}
 	why := map[string]string{
 		worklog.ByPayload: "it did not run {payload}",

@@ -125,7 +125,7 @@ func (p *player) race() error {
 func (p *player) startUntil(at scenarios.At) error {
 	following := p.stage.Follow(first, at.Message())
 	if following == nil {
-		return errors.New("the story needs a server, because it holds back a request")
+		return errors.New("the story needs a server, because it delays a request")
 	}
 	release := func() error {
 		p.noteHeld(at)
@@ -137,7 +137,7 @@ func (p *player) startUntil(at scenarios.At) error {
 	if err := p.launch(p.a); err != nil {
 		return err
 	}
-	missed := record.Inconclusive(fmt.Errorf("the story had to hold back A's %s number %d, but A did not send it in this run", cmp.Or(at.Command, "request"), at.Number))
+	missed := record.Inconclusive(fmt.Errorf("the story had to delay A's %s number %d, but A did not send it in this run", cmp.Or(at.Command, "request"), at.Number))
 	select {
 	case <-p.a.Process().Gone:
 		return missed

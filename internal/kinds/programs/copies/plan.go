@@ -42,7 +42,7 @@ func (p Plan) story(kind string, at int, summary string, moves ...scenarios.Move
 }
 
 // Alone returns the story in which no two copies run at the same time.
-func (p Plan) Alone() Story { return p.story("", -1, "one copy at a time", startFirst) }
+func (p Plan) Alone() Story { return p.story("", -1, "one replica at a time", startFirst) }
 
 func isAlone(sc *scenarios.Scenario) bool {
 	return len(sc.Moves) == 1 && sc.Moves[0].Name == start && sc.Moves[0].At == scenarios.At{}
@@ -50,7 +50,7 @@ func isAlone(sc *scenarios.Scenario) bool {
 
 // Control returns the story with two copies and no fault.
 func (p Plan) Control() Story {
-	const summary = "two copies and no fault"
+	const summary = "two replicas and no fault"
 	if !p.Lasts() {
 		return p.story("", -1, summary, scenarios.Move{Name: race})
 	}
@@ -137,7 +137,7 @@ func (p Plan) Overtakings() (all []Story, left int) {
 		if p.Evidence() != "" { // A goes on while B works
 			m.At.Doing = start
 			all = append(all, p.story(worklog.Overtaking, i, summary, m))
-			summary += " during a whole run of the other copy"
+			summary += " during a whole run of the other replica"
 		}
 		if p.Evidence() == "" || p.Invariant != "" { // A goes on with what it knew before B ran
 			m.At.Doing = visit

@@ -73,7 +73,7 @@ func (c *Copy) Start(see func(line string), done func()) (*process.Process, erro
 		Args: c.Values.ExpandAll(c.Config.Command), Dir: c.Config.Dir,
 		Env:      program.WithLongTraces(environmentOf(c.Config, c.Values), c.NodeOptions),
 		Terminal: c.Config.Ready != "" || c.Config.Work != "" && !c.Config.ByData(), Done: done,
-		Fence: c.rig.Config.Fence, Subject: confine.Subject{Name: "copy " + c.Direct[program.Copy]},
+		Fence: c.rig.Config.Fence, Subject: confine.Subject{Name: "replica " + c.Direct[program.Copy]},
 		Line: func(line string) string {
 			see(line)
 			return c.rig.keep(line, log)

@@ -72,7 +72,7 @@ func (s *schedule) awaitAnswers(q cue) error {
 	select {
 	case <-q.answers.Reached(): // both channels may be ready
 	default:
-		return fmt.Errorf("%s's acquire ended after %d answers", q.client, q.answers.Answered())
+		return fmt.Errorf("%s's acquire ended after %d responses", q.client, q.answers.Answered())
 	}
 	record.Note(s.Events, history.Event{F: answersEvent, Value: record.Encode(map[string]any{"to": q.client, "answers": q.answers.Answered()})})
 	return nil

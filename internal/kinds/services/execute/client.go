@@ -180,7 +180,7 @@ func (c *client) checkDestination(ctx context.Context, x *attempt) error {
 		return err
 	}
 	if !reached {
-		return fmt.Errorf("the request %s has reached no copy, so it ran only once: let the command send to 127.0.0.1:{port1}", x.sent.Title())
+		return fmt.Errorf("the request %s has reached no replica, so it ran only once: let the command send to 127.0.0.1:{port1}", x.sent.Title())
 	}
 	e.preparer.Trust(x.sent)
 	return nil

@@ -48,7 +48,7 @@ func (d *daemon) requireRunning() error {
 	}
 	p := e.inspector.Process(a)
 	exit := cmp.Or(p.Said.Describe(p.Err()), learn.Succeeded)
-	err := fmt.Errorf("the %s ends without a second copy: %s. If it is a job, add --once", e.config.Kind, exit)
+	err := fmt.Errorf("the %s ends without a second replica: %s. If it is a job, add --once", e.config.Kind, exit)
 	return e.inspector.WithLog(err, a)
 }
 
@@ -184,7 +184,7 @@ func (d *daemon) supervise(ctx context.Context, s *story, names ...string) error
 func (d *daemon) restart(ctx context.Context, s *story, name string) error {
 	e := d.env
 	if p := e.inspector.Process(name); p != nil && s.fault() == "" {
-		s.remark("a copy ended without a fault, and was started again: " + p.Said.LastWords())
+		s.remark("a replica ended without a fault, and was started again: " + p.Said.LastWords())
 	}
 	if _, err := s.noteCrash(ctx, name); err != nil {
 		return err

@@ -36,7 +36,7 @@ func (d *daemon) holdFirst(ctx context.Context, s *story, place scenarios.Messag
 		return cameFirst(a) || cameFirst(b)
 	})
 	if !isReached {
-		s.observed.Missed = "no copy sent " + place.Command
+		s.observed.Missed = "no replica sent " + place.Command
 	} else if cameFirst(b) {
 		d.swap()
 	}

@@ -117,7 +117,7 @@ func (e *env) completeModel(ctx context.Context, busy ...string) error {
 	calls := e.model.Steps()
 	for _, name := range e.companions() {
 		if len(calls.Of(name)) > 0 || slices.Contains(busy, name) {
-			e.noteUntested(fmt.Sprintf("faults in %s, which only had its calls held back: test it by itself, as a worker or a service", name))
+			e.noteUntested(fmt.Sprintf("faults in %s, which only had its calls delayed: test it by itself, as a worker or a service", name))
 		} else {
 			e.noteUntested(fmt.Sprintf("the service %s, which did no work for these requests. "+
 				"If its work comes more than %v later, raise --linger", name, e.config.Lingering()))

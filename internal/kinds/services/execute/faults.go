@@ -180,7 +180,7 @@ func (f *faults) resume() error {
 // retire kills A, which has not recovered from a fault.
 func (f *faults) retire(why string) error {
 	if fault := f.story.fault(); fault != move.Terminate && fault != move.Kill {
-		f.story.remark(fmt.Sprintf("a copy had to be started again after a fault (%s): %s", fault, why))
+		f.story.remark(fmt.Sprintf("a replica had to be started again after a fault (%s): %s", fault, why))
 	}
 	return f.env.copies.Stop(a)
 }

@@ -16,7 +16,7 @@ import (
 func (f *faults) injectIntoAPI(ctx context.Context, m scenarios.Move) error {
 	held := f.env.traffic.Held(a)
 	if len(held) == 0 || held[0].Server != servicelog.API {
-		return oracle.Missed("%s is not held back at a call to the API", a)
+		return oracle.Missed("%s is not delayed at a call to the API", a)
 	}
 	f.interrupt(m.Name)
 	switch m.Name {
@@ -57,8 +57,8 @@ func (f *faults) withholdAnswer(ctx context.Context, c *traffic.Call) error {
 		return (clientWaits && s.first().hasEnded()) || slices.ContainsFunc(e.calls(), showsTimeout)
 	})
 	if !gaveUp {
-		s.remark("a copy waited for more than 10 s for the API, and lockcheck then ended the connection. " +
-			"To test the copy's own timeout, shorten it")
+		s.remark("a replica waited for more than 10 s for the API, and lockcheck then ended the connection. " +
+			"To test the replica's own timeout, shorten it")
 	}
 	return e.traffic.Reset(c)
 }

@@ -117,7 +117,7 @@ func finishInterrupted(ctx context.Context, s *story) error {
 		return context.Cause(ctx)
 	}
 	s.first().abandon()
-	if err := s.faults.retire(e.config.Kind.Reword("its request got no answer")); err != nil {
+	if err := s.faults.retire(e.config.Kind.Reword("its request got no response")); err != nil {
 		return err
 	}
 	return e.endLeases(ctx)

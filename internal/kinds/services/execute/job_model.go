@@ -34,7 +34,7 @@ func (j *job) makeModel(ctx context.Context) error {
 
 func checkSerialRun(_ *env, x *attempt, nth int) error {
 	if x.Outcome == servicelog.Unknown {
-		return fmt.Errorf("run %d of the program fails without a second copy: %s", nth, x.Reply.Said)
+		return fmt.Errorf("run %d of the program fails without a second replica: %s", nth, x.Reply.Said)
 	}
 	return nil
 }
@@ -52,7 +52,7 @@ func (j *job) runFirst(ctx context.Context) error {
 		return err
 	}
 	if r := first.Requests[0]; r.Status != learn.Succeeded {
-		return j.env.inspector.WithLog(fmt.Errorf("the program fails without a second copy: %s", r.Reply.Said), a)
+		return j.env.inspector.WithLog(fmt.Errorf("the program fails without a second replica: %s", r.Reply.Said), a)
 	}
 	if err := j.env.requireInvariant(ctx, "one run"); err != nil {
 		return err

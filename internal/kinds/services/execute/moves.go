@@ -148,7 +148,7 @@ func sendRequest(ctx context.Context, s *story, i int, holder string, place scen
 	}
 	if x.hasEnded() && x.Failure != "" && len(e.callsOf(x)) == 0 {
 		return learn.Inconclusive("%s ended before it reached a server: %s. "+
-			"If two copies need the same port or file, give each its own with {port1}, {dir} and {copy}", x.Copy, x.Failure)
+			"If two replicas need the same port or file, give each its own with {port1}, {dir} and {copy}", x.Copy, x.Failure)
 	}
 	return nil
 }

@@ -89,7 +89,7 @@ func (r *recordedRequests) sendNext(ctx context.Context, f fixture, i int) (cand
 	}
 	x := try.attempt
 	if x.Reply.Hung {
-		hung := learn.Inconclusive("the changed %s got no answer within %v", f.requests[i].Route, e.config.Timeout)
+		hung := learn.Inconclusive("the changed %s got no response within %v", f.requests[i].Route, e.config.Timeout)
 		return candidate.Shot{}, errors.Join(hung, e.copies.Stop(a, b))
 	}
 	isLeftOut := func(c contents.Change) bool { return !e.model.Filter.Counts(c) }

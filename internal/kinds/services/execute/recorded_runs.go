@@ -140,7 +140,7 @@ func (r *recordedRequests) try(ctx context.Context, i int, recorded *routes.Requ
 	}
 	x := try.attempt
 	if x.Reply.Hung {
-		hung := learn.Inconclusive("it got no answer within %v when it was sent again", e.config.Timeout)
+		hung := learn.Inconclusive("it got no response within %v when it was sent again", e.config.Timeout)
 		return learn.Run{}, errors.Join(hung, e.copies.Stop(a, b))
 	}
 	calls := e.model.Interpret(try.run.Calls)

@@ -62,9 +62,9 @@ func (r *recordedRequests) record(ctx context.Context) error {
 	if p := e.inspector.Process(a); p != nil && !e.copies.Runs(a) {
 		// Servers such as gunicorn open their port before they load the application. B gets no requests, so the tests cannot have ended B.
 		if count == 0 || !e.copies.Runs(b) {
-			return e.inspector.WithLog(errors.New("copy A opened its port, but then ended by itself"), a)
+			return e.inspector.WithLog(errors.New("replica A opened its port, but then ended by itself"), a)
 		}
-		failure = strings.TrimPrefix(failure+"; copy A had ended: "+p.Said.LastWords(), "; ")
+		failure = strings.TrimPrefix(failure+"; replica A had ended: "+p.Said.LastWords(), "; ")
 	}
 	failure = e.hideOutput(failure)
 	if count == 0 {

@@ -95,7 +95,7 @@ type repetition struct {
 
 func (r repetition) String() string {
 	if r.status == 0 {
-		return "no answer"
+		return "no response"
 	}
 	return fmt.Sprint(r.status)
 }

@@ -40,7 +40,7 @@ func (d *scheduler) learnPeriod(ctx context.Context) error {
 		return err
 	}
 	if e.model.Period == 0 {
-		return learn.Inconclusive("within %v, one copy did not add rows, move an amount or call {api} in %d ticks. "+
+		return learn.Inconclusive("within %v, one replica did not add rows, move an amount or call {api} in %d ticks. "+
 			"Let a scheduler tick every second or two for this test. "+
 			"A worker needs --load, a service --request, and any other daemon {payload}, --probe or --work",
 			limit.Round(time.Second), normalize.FewestTicks)
@@ -74,5 +74,5 @@ func (d *scheduler) learnCalls(ctx context.Context) error {
 	if err := e.learn(ctx, learn.Tick{Run: run}); err != nil {
 		return err
 	}
-	return e.requireInvariant(ctx, "the ticks of one copy")
+	return e.requireInvariant(ctx, "the ticks of one replica")
 }

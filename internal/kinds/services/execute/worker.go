@@ -150,7 +150,7 @@ func (w *worker) turn(ctx context.Context, s *story, place scenarios.Message) er
 	}
 	e.awaitIdle(ctx, b, second)
 	if endsWithPoll && !w.rivalHasLooked(s, claim) && !w.election.keepsOut(s, b) {
-		s.observed.Missed = b + " did not look for an item while " + a + " was held back"
+		s.observed.Missed = b + " did not look for an item while " + a + " was delayed"
 	}
 	w.noteTakeover(s)
 	w.noteLostLease(s)
@@ -213,7 +213,7 @@ func (w *worker) gather(ctx context.Context, s *story) error {
 	e.watch.Await(ctx, 3*e.model.Chance, func() bool { return e.watch.Holds(a) && e.watch.Holds(b) })
 	for _, name := range []string{a, b} {
 		if !e.watch.Holds(name) && !w.election.keepsOut(s, name) {
-			s.observed.Missed = "the copies did not both ask for an item"
+			s.observed.Missed = "the replicas did not both ask for an item"
 		}
 	}
 	if err := w.queue(ctx, s, a); err != nil {

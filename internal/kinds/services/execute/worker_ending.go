@@ -63,7 +63,7 @@ func (w *worker) confirmDamage(ctx context.Context, s *story) error {
 		}
 		return e.requireInvariant(ctx, "several items in turn")
 	case e.model.Worker.HasLeftover(s.log):
-		return oracle.Missed("a copy was still working on an item from an earlier story")
+		return oracle.Missed("a replica was still working on an item from an earlier story")
 	case s.faults.outage == nil && !s.log.Explained():
 		return w.repeatAlone(ctx, s)
 	}

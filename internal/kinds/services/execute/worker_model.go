@@ -290,7 +290,7 @@ func (w *worker) ruleOutGlobalLock(ctx context.Context) error {
 	if err := w.awaitItems(ctx, s); err != nil {
 		return err
 	}
-	e.facts.Notes = append(e.facts.Notes, "the copies work on different items at once, so the data was judged, and not the lines of --work")
+	e.facts.Notes = append(e.facts.Notes, "the replicas work on different items at once, so the data was judged, and not the lines of --work")
 	return e.copies.Stop(b) // the first story has only one copy
 }
 

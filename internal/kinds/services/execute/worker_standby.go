@@ -61,6 +61,6 @@ func (el *election) keepsOut(s *story, name string) bool {
 	if el.stances[el.env.inspector.Process(name)] != standsBy {
 		return false
 	}
-	s.remark("one copy was refused a lock and asked for no item, so only a fault could make the copies overlap")
+	s.remark("one replica was refused a lock and asked for no item, so only a fault could make the replicas overlap")
 	return true
 }

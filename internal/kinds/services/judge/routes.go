@@ -92,7 +92,7 @@ func newRoute(name string, operations []*operation) *route {
 		if o.Refused() && o.MayChange() {
 			refusals = append(refusals, strconv.Itoa(o.Requests[0].Status))
 		} else if o.Unanswered() && o.MayChange() {
-			refusals = append(refusals, "no answer")
+			refusals = append(refusals, "no response")
 		}
 		uncompared = appendNew(uncompared, o.Uncompared...)
 	}

@@ -17,7 +17,7 @@ import (
 // Succeeded is the status of a run or a shell command that has not failed.
 const Succeeded = "exit status 0"
 
-var noAnswer = servicelog.Answer{Outcome: servicelog.Unknown, Status: "no answer"}
+var noAnswer = servicelog.Answer{Outcome: servicelog.Unknown, Status: "no response"}
 
 // Answers decides what a reply promises: that the request is done, that it was refused, or nothing.
 // It also decides which fields of a body are compared.

@@ -35,9 +35,9 @@ type rules struct {
 const (
 	chanceOrFiles = "The program decides at random or by the time, " +
 		"or it keeps state that lockcheck does not restore, such as a file"
-	memoryOrChance = "Each copy may keep a cache, a rate limit or its sessions in memory, " +
+	memoryOrChance = "Each replica may keep a cache, a rate limit or its sessions in memory, " +
 		"or the request decides at random or by the time"
-	memoryOfSlowCopies = "The copies may remember earlier requests, as a cache or a rate limit does, " +
+	memoryOfSlowCopies = "The replicas may remember earlier requests, as a cache or a rate limit does, " +
 		"and they start too slowly to be replaced for each story"
 )
 

@@ -54,7 +54,7 @@ func (o Restarted) teach(m *Model) error {
 	now := m.Filter.Drifting(o.State)
 	for _, name := range slices.Sorted(maps.Keys(first)) {
 		if now[name] == first[name] && later[name] != first[name] {
-			return m.Disagree(fmt.Sprintf("%s is %s instead of %s, unless the copy is new", name, later[name], first[name]))
+			return m.Disagree(fmt.Sprintf("%s is %s instead of %s, unless the replica is new", name, later[name], first[name]))
 		}
 	}
 	return nil
@@ -72,6 +72,6 @@ func (o Apart) teach(m *Model) error {
 type Remembers struct{ Difference string }
 
 func (o Remembers) teach(m *Model) error {
-	m.note("the stories ran on new copies, because a copy remembers its requests: " + o.Difference)
+	m.note("the stories ran on new replicas, because a replica remembers its requests: " + o.Difference)
 	return nil
 }

@@ -23,7 +23,7 @@ func (o Glimpse) teach(m *Model) error {
 	m.Chance = m.Ticks.Period
 	m.note(m.Ticks.String())
 	if m.Period < shortest {
-		return Inconclusive("one copy changes the data all the time, so lockcheck cannot tell its ticks apart: " +
+		return Inconclusive("one replica changes the data all the time, so lockcheck cannot tell its ticks apart: " +
 			"let it tick every second or two")
 	}
 	return nil

@@ -101,7 +101,7 @@ func (s *Serials) giveUpAnswers(run Run) {
 			continue
 		}
 		s.answers.patterns[r.Index].unsteady = true
-		s.note(fmt.Sprintf("the answers to %s are not compared, because they differ between equal runs: %s and %s",
+		s.note(fmt.Sprintf("the responses to %s are not compared, because they differ between equal runs: %s and %s",
 			s.known.Requests[r.Index].Title, first.Answers[n], now.Answers[n]))
 		gaveUp = true
 	}

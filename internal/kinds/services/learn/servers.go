@@ -59,7 +59,7 @@ func (o Servers) checkGroup(m *Model, ofData bool) error {
 	case changed && len(o.Others) > 0: // accept the change, which another service may have made for the copies
 	case changed && !used:
 		return Inconclusive(reword("the requests go around the proxies: they change data in %s, "+
-			"but no copy sends anything to it. Give the program only the addresses in the placeholders"), software)
+			"but no replica sends anything to it. Give the program only the addresses in the placeholders"), software)
 	case !used && m.rules.mustCall && len(m.Steps()) == 0:
 		return Inconclusive("a run sends nothing through its proxy to %s", software)
 	case !used:

@@ -116,7 +116,7 @@ func (m *Model) checkEffects() error {
 			return Inconclusive("it answers %s, and %w", answer, ErrNoEffect)
 		}
 		advice := fmt.Sprintf("Choose a request that writes, and give the program {url} or {data.url}. "+
-			"If its work comes more than %v after its answer, raise --linger", m.config.Lingering())
+			"If its work comes more than %v after its response, raise --linger", m.config.Lingering())
 		return m.provesNothing(fmt.Sprintf("the request %s answers %s, and", r.Title, answer), advice)
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrGlobalLock means that a supposed worker seems to have one lock for all its work, instead of one for each item.
-var ErrGlobalLock = errors.New("only one copy works at a time")
+var ErrGlobalLock = errors.New("only one replica works at a time")
 
 // NoItems observes one copy of a worker from its start until it has been idle for seconds.
 // Run has the changes of the idle time only.

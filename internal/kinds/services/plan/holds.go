@@ -117,7 +117,7 @@ func (h *hold) addServiceStories() {
 	}
 	// Add this story even without a conflict, because two requests can share memory without sending any call.
 	if !p.isReduced() || !isPreamble(h.step.Call) {
-		h.add(OneCopy, "both requests on A, one held back at", h.held(), requestTo(a, h.pair[1]))
+		h.add(OneCopy, "both requests on A, one delayed at", h.held(), requestTo(a, h.pair[1]))
 	}
 	h.addLeaseEnds(worklog.Cut)
 	h.addResets()
@@ -166,7 +166,7 @@ func (h *hold) addOvertake() {
 }
 
 func (h *hold) overtake() Story {
-	return h.story(Overtake, h.step.Copy+" held back at", h.held(), h.rival, retry)
+	return h.story(Overtake, h.step.Copy+" delayed at", h.held(), h.rival, retry)
 }
 
 // addLeaseEnds adds the stories in which A outlasts its lease. cutFault is the entry of --faults that allows the cut.
@@ -186,11 +186,11 @@ func (h *hold) addLeaseEnds(cutFault string) {
 }
 
 func (h *hold) addCut(fault string) {
-	h.addFault(fault, move.Cut, "A held back past its lease at", h.held(), move.New(move.Cut, a), h.rival)
+	h.addFault(fault, move.Cut, "A partitioned past its lease at", h.held(), move.New(move.Cut, a), h.rival)
 }
 
 func (h *hold) addFreeze() {
-	h.addFault(worklog.Freeze, move.Freeze, "A frozen past its lease at", h.held(), move.New(move.Freeze, a), h.rival)
+	h.addFault(worklog.Freeze, move.Freeze, "A paused past its lease at", h.held(), move.New(move.Freeze, a), h.rival)
 }
 
 func (h *hold) addResets() {
@@ -236,14 +236,14 @@ func (h *hold) addAPIFaults() {
 
 func (h *hold) addLostAnswer(afterwards ...scenarios.Move) {
 	moves := []scenarios.Move{move.AtAnswer(h.start, h.step.Call), move.AtAnswer(move.New(move.Reset, a), h.step.Call)}
-	h.addFault(worklog.Reset, LostAnswer, "A losing the answer to", append(moves, afterwards...)...)
+	h.addFault(worklog.Reset, LostAnswer, "A losing the response to", append(moves, afterwards...)...)
 }
 
 // addDelay adds a story only at the first write under a lock.
 func (h *hold) addDelay() {
 	lock := h.calls.With(servicelog.Locks).First()
 	if lock != nil && h.step.Call == h.calls.After(lock).With(servicelog.Writes).First() {
-		h.addFault(worklog.Overtaking, move.Delay, "A held back for seconds at", h.held(), h.rival, move.New(move.Delay, a), retry)
+		h.addFault(worklog.Overtaking, move.Delay, "A delayed for seconds at", h.held(), h.rival, move.New(move.Delay, a), retry)
 	}
 }
 

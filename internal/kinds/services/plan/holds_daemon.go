@@ -21,7 +21,7 @@ func workerStories(p *Plan) []Story {
 func schedulerStories(p *Plan) []Story { return append(daemonStories(p), bothAtOnce()) }
 
 func bothAtOnce() Story {
-	return Story{Theme: Burst, Summary: "both copies at once", Moves: []scenarios.Move{move.New(move.Gather, a)}}
+	return Story{Theme: Burst, Summary: "both replicas at once", Moves: []scenarios.Move{move.New(move.Gather, a)}}
 }
 
 func daemonStories(p *Plan) (all []Story) {
@@ -41,9 +41,9 @@ func daemonStories(p *Plan) (all []Story) {
 
 func (h *hold) addDaemonStories() {
 	c := h.step.Call
-	h.add(Overtake, "A held back at", h.held(), h.rival)
+	h.add(Overtake, "A delayed at", h.held(), h.rival)
 	if h.plan.Repeatable && changes(c) {
-		h.add(TwoItems, "a second item, and A held back at", h.held(), move.New(move.Another, b), h.rival)
+		h.add(TwoItems, "a second item, and A delayed at", h.held(), move.New(move.Another, b), h.rival)
 	}
 	h.addAPIFaults()
 	// Skip the other faults at reads: they wait for leases, and a fault at the next write finds the same harm.

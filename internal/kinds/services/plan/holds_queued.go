@@ -43,7 +43,7 @@ func heldWork(p *Plan, i, j int) (all []Story) {
 		}
 		held := move.Holding(requestTo(a, i), c)
 		step := len(p.Requests[i].Steps) + n
-		summary := fmt.Sprintf("the work of %s held back at [%s]", c.Copy, c.Name)
+		summary := fmt.Sprintf("the work of %s delayed at [%s]", c.Copy, c.Name)
 		if racesWithRequest[n] {
 			all = append(all, workStory(pair, step, summary, held, requestTo(b, j)))
 		}
@@ -67,7 +67,7 @@ func heldRequest(p *Plan, i, j int) (all []Story) {
 			continue
 		}
 		held := move.Holding(requestTo(a, j), c)
-		summary := fmt.Sprintf("%s held back at [%s]", c.Copy, c.Name)
+		summary := fmt.Sprintf("%s delayed at [%s]", c.Copy, c.Name)
 		if slices.Contains(p.Requests[j].Follows[i], c) {
 			all = append(all, workStory(pair, n, summary+" while earlier work runs", requestTo(b, i), held, runWork))
 		}

@@ -90,7 +90,7 @@ func jobRules() kindRules {
 
 func daemonRules(stories func(*Plan) []Story) kindRules {
 	return kindRules{
-		control: Story{Theme: InTurn, Summary: "one copy", Moves: []scenarios.Move{move.New(move.Alone, a)}},
+		control: Story{Theme: InTurn, Summary: "one replica", Moves: []scenarios.Move{move.New(move.Alone, a)}},
 		// The kill is the first fault, because the time until the takeover measures the lease.
 		themes: []string{
 			Overtake, TwoItems, Burst, Halfway,

@@ -26,10 +26,10 @@ func sequenceStories(p *Plan, table string) (all []Story) {
 	if first.LastStep == 0 { // the last step makes no call that can be held back
 		return nil
 	}
-	add(first.LastStep, "A held back between its requests, at")
+	add(first.LastStep, "A delayed between its requests, at")
 	for step := first.LastStep + 1; step < len(first.Steps); step++ {
 		if c := first.Steps[step]; c.Role == servicelog.Writes && c.Uses(table) {
-			add(step, "A held back at")
+			add(step, "A delayed at")
 			break
 		}
 	}

@@ -24,17 +24,17 @@ const (
 
 var meanings = map[string]string{
 	QueuedWork:       "the work that a request has queued overlaps with a request, or with other work",
-	Overtake:         "A is held back at a message while B runs",
-	Halfway:          "A goes on while B is held back too",
+	Overtake:         "A is delayed at a message while B runs",
+	Halfway:          "A goes on while B is delayed too",
 	OneCopy:          "both requests go to A",
-	TwoItems:         "A is held back with one item while B gets another",
-	move.Delay:       "A is held back until B gives up its wait",
+	TwoItems:         "A is delayed with one item while B gets another",
+	move.Delay:       "A is delayed until B gives up its wait",
 	Burst:            "several requests begin at the same moment",
-	LostAnswer:       "A does not get the answer to a message",
+	LostAnswer:       "A does not get the response to a message",
 	move.Reset:       "one connection of A ends",
-	move.Cut:         "A is held back until its leases have ended",
+	move.Cut:         "A is partitioned until its leases have ended",
 	move.Freeze:      "A does not run until its leases have ended",
-	LateHalfway:      "after its leases have ended, A goes on while B is held back",
+	LateHalfway:      "after its leases have ended, A goes on while B is delayed",
 	move.Terminate:   "A gets SIGTERM, and B takes over",
 	move.Kill:        "A is killed, and B takes over",
 	move.KillMain:    "the main process of A is killed, but not its children",
@@ -42,7 +42,7 @@ var meanings = map[string]string{
 	move.APITimeout:  "the outside API carries out a call, and never answers",
 	move.APIConflict: "the outside API still works on a call, and answers its repeats with 409",
 	move.Restart:     "the lock's server restarts while A holds the lock",
-	move.Failover:    "a replica is promoted while A holds the lock",
+	move.Failover:    "the lock's server fails over while A holds the lock",
 }
 
 // Themes returns the themes of a program, in the order in which they are played.

@@ -332,7 +332,7 @@ func (r *race) acquireBeforeAnswer(resume func()) {
 	letGo := r.holdNextAnswer(resume)
 	done := r.acquireIt(r.other)
 	if letGo != nil {
-		record.Remark(r.stage.Events, "after the pause, the proxy held back the next answer to the process until it had asked for the lock again")
+		record.Remark(r.stage.Events, "after the pause, the proxy delayed the next response to the process until it had asked for the lock again")
 		r.idle(r.briefly(longestPause), done)
 		letGo()
 	}

@@ -45,7 +45,7 @@ func TestThePlanHasTheFailoversOfItsServers(t *testing.T) {
 	t.Logf("%d stories on a pair, and %d with a majority: %q", len(pair), len(majority), pair)
 	for _, story := range []string{
 		"fail-over", "A try, fail-over", "A try, switch-over", "A try, B wait, fail-over", "A try, B wait, switch-over",
-		"A try (fail-over before the answer to X)", "A try, A release (switch-over before X)",
+		"A try (fail-over before the response to X)", "A try, A release (switch-over before X)",
 		"lag, A try, fail-over", "lag, A try, switch-over", "lag, A try, A go-first", "A try, B wait, lag, A release, fail-over",
 	} {
 		if !slices.Contains(pair, story) {

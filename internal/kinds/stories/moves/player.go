@@ -201,7 +201,7 @@ func (p *player) obstacle(m *move, who int) string {
 	case !p.lock.offers(m):
 		return "not available with these servers and clients"
 	case p.unanswered():
-		return "an earlier request still had no answer"
+		return "an earlier request still had no response"
 	}
 	return "not possible when " + p.circumstances(who)
 }

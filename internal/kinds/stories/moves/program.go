@@ -169,7 +169,7 @@ func (r *program) awaitProgress(t *thread, within time.Duration) {
 	for t.isBusy() && !r.stopped() {
 		calls := r.ledger.calls.Load()
 		if !r.await(t.place, within) && r.ledger.calls.Load() == calls {
-			r.fail(record.Inconclusive(fmt.Errorf("%s had no answer within %v, although nothing was in its way", r.cast[t.place].name, within)))
+			r.fail(record.Inconclusive(fmt.Errorf("%s had no response within %v, although nothing was in its way", r.cast[t.place].name, within)))
 		}
 	}
 }

@@ -359,19 +359,19 @@ func init() {
 			ends: true,
 			do:   (*player).startFirst,
 		}, {
-			name: "freeze", summary: "is frozen", fault: pause, cost: 1,
+			name: "freeze", summary: "is paused", fault: pause, cost: 1,
 			when:   ideal.Engaged,
 			also:   ideal.Unharmed,
 			effect: ideal.Harms(ideal.Frozen),
 			do:     func(p *player, i int) { p.harm(i, ideal.Frozen, pause, nil) },
 		}, {
-			name: "cut", summary: "is cut off from the servers: lockcheck's proxy stops forwarding its traffic", fault: partition, cost: 1,
+			name: "cut", summary: "is partitioned from the servers: lockcheck's proxy stops forwarding its traffic", fault: partition, cost: 1,
 			when:   ideal.Engaged,
 			also:   ideal.Unharmed,
 			effect: ideal.Harms(ideal.Cut),
 			do:     (*player).cut,
 		}, {
-			name: "miss-turn", summary: "is cut off from the servers for three leases while it waits for the lock. Meanwhile, the holder releases the lock. If the client that was cut off gets the lock afterwards, that client uses the lock",
+			name: "miss-turn", summary: "is partitioned from the servers for three leases while it waits for the lock. Meanwhile, the holder releases the lock. If the client that was partitioned gets the lock afterwards, that client uses the lock",
 			needs: client.CanNotify, fault: partition, cost: 2, alone: true,
 			when: ideal.WaitsInSession,
 			ends: true, delays: true,
@@ -383,7 +383,7 @@ func init() {
 			ends: true, delays: true,
 			do: (*player).waitOut,
 		}, {
-			name: "split", summary: "can reach only a minority of the servers, and the other clients can reach only the majority. If there is only one server, the client is cut off from it", fault: partition, divides: true, cost: 2,
+			name: "split", summary: "can reach only a minority of the servers, and the other clients can reach only the majority. If there is only one server, the client is partitioned from it", fault: partition, divides: true, cost: 2,
 			when: func(m *ideal.Model, a ideal.Seat) bool {
 				return ideal.WorthHarming(m, a) && ideal.Undivided(m, a)
 			},
@@ -409,7 +409,7 @@ func init() {
 			effect: ideal.Harms(ideal.Behind),
 			do:     func(p *player, i int) { p.skew(i, ideal.Behind, -2) },
 		}, {
-			name: "mend", summary: "recovers from its fault: a frozen client resumes, and a client that was cut off can reach the servers again",
+			name: "mend", summary: "recovers from its fault: a paused client resumes, and a client that was partitioned can reach the servers again",
 			when:   func(_ *ideal.Model, a ideal.Seat) bool { return a.Health.Stalled() },
 			effect: (*ideal.Model).Mend,
 			do:     (*player).mend,

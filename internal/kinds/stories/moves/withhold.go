@@ -65,7 +65,7 @@ func (p *player) withhold(i int, m scenarios.Move, h wire.Hit) {
 	command := cmp.Or(strings.TrimSuffix(m.At.Command, ";"), fmt.Sprint("message ", m.At.Number))
 	t.Call = p.stage.Secrets.Hide(command) + " in " + find(m.Name).operation()
 	p.timeouts = append(p.timeouts, t)
-	record.Remark(p.stage.Events, fmt.Sprintf("%s got no answer to %s, and %s after %v", m.Client, t.Call, t.Reaction, t.After.Round(time.Millisecond)))
+	record.Remark(p.stage.Events, fmt.Sprintf("%s got no response to %s, and %s after %v", m.Client, t.Call, t.Reaction, t.After.Round(time.Millisecond)))
 	p.collect()
 
 	// A release that arrives late does most harm when another client has the lock.

@@ -24,8 +24,8 @@ var healthWords = [...]string{
 	ideal.Ahead:  "has its clock set ahead",
 	ideal.Behind: "has its clock set back",
 	ideal.Apart:  "is refused by the servers",
-	ideal.Cut:    "is cut off",
-	ideal.Frozen: "is frozen",
+	ideal.Cut:    "is partitioned",
+	ideal.Frozen: "is paused",
 	ideal.Down:   "is not running",
 }
 

@@ -41,11 +41,11 @@ def run_twice() -> int:
         if not count:
             print("lockcheck_django: no test has sent a request with Django's test client")
             return status
-        remote_status = start(REMOTE, f"running {count} of the tests again, against a copy")
+        remote_status = start(REMOTE, f"running {count} of the tests again, against a replica")
         skipped = {entry["test"] for entry in entries_of(SKIPPED)}
         report_unreached_routes(skipped)
         if skipped:
-            print(f"lockcheck note: {len(skipped)} of the tests did not run to their end, because they fail against a copy")
+            print(f"lockcheck note: {len(skipped)} of the tests did not run to their end, because they fail against a replica")
     if status:
         print("lockcheck_django: tests have failed in the first, ordinary run. See the top of tests.log.")
     return status or remote_status
@@ -138,7 +138,7 @@ def note_skip(test: str, error: BaseException) -> str:
     """Counts a test that fails only against a copy, and returns the reason to show."""
     append(SKIPPED, {"test": test})
     first_line = str(error).partition("\n")[0][:200]
-    return f"fails against a copy: {type(error).__name__}: {first_line}"
+    return f"fails against a replica: {type(error).__name__}: {first_line}"
 
 
 def prepare_unittest() -> None:

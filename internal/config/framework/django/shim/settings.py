@@ -110,5 +110,5 @@ def shared_cache(number: int) -> dict[str, str]:
     elif servers.REDIS and find_spec("django.core.cache.backends.redis"):
         backend = "django.core.cache.backends.redis.RedisCache"
     else:
-        sys.exit("lockcheck_django: the copies need a shared cache. Set \"backend: redis\" in lockcheck.yaml, and run: pip install django-redis")
+        sys.exit("lockcheck_django: the replicas need a shared cache. Set \"backend: redis\" in lockcheck.yaml, and run: pip install django-redis")
     return {"BACKEND": backend, "LOCATION": f"redis://{servers.REDIS.netloc}/{number}"}

@@ -57,7 +57,7 @@ class Forwarder implements Filter, HandlerInterceptor, Ordered {
         boolean isDenied = status == 401 || status == 403 || status == 302;
         boolean evadesSecurity = lacksFilters && request.getHeader("Authorization") == null;
         if (isDenied && (evadesSecurity || hasMockLogin(request))) {
-            TestRules.excuse("the copy answered " + status + ", because a mock login, session or CSRF token does not reach it");
+            TestRules.excuse("the replica answered " + status + ", because a mock login, session or CSRF token does not reach it");
         }
     }
 
@@ -83,7 +83,7 @@ class Forwarder implements Filter, HandlerInterceptor, Ordered {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         for (int next = answer.read(); next != '\n'; next = answer.read()) {
             if (next < 0) {
-                throw new IOException("lockcheck: the copy closed the connection without an answer");
+                throw new IOException("lockcheck: the replica closed the connection without a response");
             }
             line.write(next);
         }

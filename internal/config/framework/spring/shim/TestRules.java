@@ -61,7 +61,7 @@ public class TestRules implements ExecutionCondition, BeforeEachCallback, AfterE
         excuse = null;
         List<String> mocks = mockBeans(test);
         if (!mocks.isEmpty() && !"true".equals(System.getenv("LOCKCHECK_IGNORE_MOCKS"))) {
-            throw new TestAbortedException(report(test, "the copies would call the real beans in place of the mocks " + mocks));
+            throw new TestAbortedException(report(test, "the replicas would call the real beans in place of the mocks " + mocks));
         }
         boolean isClassTransactional = withEnclosing(test.getRequiredTestClass()).stream().anyMatch(type -> has(type, "Transactional"));
         if (isClassTransactional || has(test.getRequiredTestMethod(), "Transactional")) {
@@ -88,9 +88,9 @@ public class TestRules implements ExecutionCondition, BeforeEachCallback, AfterE
     public void handleTestExecutionException(ExtensionContext test, Throwable failure) throws Throwable {
         String reason = excuse;
         if (Arrays.stream(failure.getStackTrace()).anyMatch(TestRules::looksInside)) {
-            reason = "it asserts on a view, a model or something else that stays inside the copy";
+            reason = "it asserts on a view, a model or something else that stays inside the replica";
         } else if (failure.getClass().getName().startsWith("org.mockito.exceptions.verification.")) {
-            reason = "it verifies a call of a mock or a spy, which the copy does not have";
+            reason = "it verifies a call of a mock or a spy, which the replica does not have";
         }
         if (reason == null) {
             throw failure;
@@ -113,7 +113,7 @@ public class TestRules implements ExecutionCondition, BeforeEachCallback, AfterE
     /** lockcheck shows the last line of this form with its verdict. */
     private static void printNote() {
         if (skipped > 0) {
-            System.out.println("lockcheck note: the shim skipped tests that cannot work against a copy (" + skipped + "), so routes may be missing");
+            System.out.println("lockcheck note: the shim skipped tests that cannot work against a replica (" + skipped + "), so routes may be missing");
         }
     }
 

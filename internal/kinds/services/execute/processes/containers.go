@@ -127,7 +127,7 @@ func (p *containers) awaitReady(ctx context.Context, c *instance, signs Signs) e
 	if problem == nil {
 		return nil
 	}
-	return fmt.Errorf("copy %s of the service %s %v", c.name, p.options.Config.Subject, problem)
+	return fmt.Errorf("replica %s of the service %s %v", c.name, p.options.Config.Subject, problem)
 }
 
 // awaitCompanion returns an absentError if the first start of an optional companion fails, because many workers cannot

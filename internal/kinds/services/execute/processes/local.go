@@ -86,9 +86,9 @@ func (l *local) exitError(ctx context.Context, c *instance) error {
 	case exit == learn.Succeeded:
 		advice = ifSucceeded
 	case c.name == learn.Second:
-		advice = ". Copy A has started, so the two may need the same port or file: give each its own with {port1}, {port2}, {dir} and {copy}"
+		advice = ". Replica A has started, so the two may need the same port or file: give each its own with {port1}, {port2}, {dir} and {copy}"
 	}
-	return fmt.Errorf("copy %s %s: %s%s", c.name, what, exit, advice)
+	return fmt.Errorf("replica %s %s: %s%s", c.name, what, exit, advice)
 }
 
 // exitOf describes how a copy has ended.
@@ -100,20 +100,20 @@ func exitOf(ctx context.Context, c *instance) string {
 func (l *local) timeoutError(c *instance, signs Signs) error {
 	timeout := l.options.Config.Timeout
 	if !signs.saidReady() {
-		return fmt.Errorf("copy %s printed no line that matches --ready within %v", c.name, timeout)
+		return fmt.Errorf("replica %s printed no line that matches --ready within %v", c.name, timeout)
 	}
 	if !l.options.FindsWork {
 		instead := ""
 		if open := process.Listeners(c.Processes()); open != nil {
 			instead = ", but listens on " + strings.Join(open, " and ")
 		}
-		return fmt.Errorf("copy %s did not open its port within %v%s: let it listen on {port1} of 127.0.0.1. "+
+		return fmt.Errorf("replica %s did not open its port within %v%s: let it listen on {port1} of 127.0.0.1. "+
 			"If it needs longer, raise --timeout", c.name, timeout, instead)
 	}
 	if _, err := l.checkProxied(c); err != nil {
 		return err
 	}
-	return learn.Inconclusive("copy %s sent nothing through its proxies within %v: give it {url}, in an argument or with --env. "+
+	return learn.Inconclusive("replica %s sent nothing through its proxies within %v: give it {url}, in an argument or with --env. "+
 		"If it is a service, add --request", c.name, timeout)
 }
 
@@ -141,7 +141,7 @@ func (l *local) checkProxied(c *instance) (unread []string, err error) {
 	serverPorts := l.options.Stage.Ports()
 	for _, port := range c.RemotePorts() {
 		if software := cmp.Or(serverPorts[port], defaultPorts[port]); software != "" {
-			return nil, learn.Inconclusive("copy %s goes around the proxies: it is connected to %s on port %d. "+
+			return nil, learn.Inconclusive("replica %s goes around the proxies: it is connected to %s on port %d. "+
 				"Give it only the addresses in the placeholders, such as {url} and {data.url}", c.name, software, port)
 		}
 		if software := unreadPorts[port]; software != "" && !hasPort(c.Values, port) { // ignore lockcheck's own random ports

@@ -56,7 +56,7 @@ func (o *Oracle) freshAnswers(s *Story, l *servicelog.Log) (remarks []string) {
 	for i, r := range l.Requests {
 		if r.Outcome == servicelog.Done && r.Body != view.Answers[i].Body {
 			name := l.Name(r.Index)
-			remarks = append(remarks, fmt.Sprintf("%sthe answers to %s, %s answers with a later write of the other request (it reads again after its commit)", ExcusePrefix, name, name))
+			remarks = append(remarks, fmt.Sprintf("%sthe responses to %s, %s answers with a later write of the other request (it reads again after its commit)", ExcusePrefix, name, name))
 		}
 	}
 	return remarks

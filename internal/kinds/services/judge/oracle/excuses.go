@@ -37,7 +37,7 @@ func (o *Oracle) excuses(s *Story, l *servicelog.Log, excused map[string][]servi
 	answers := o.model.Answers
 	for i, r := range answers.Read(s.Run).Requests {
 		if l.Requests[i].Outcome != servicelog.Done && answers.IsUnusual(r) {
-			remarks = append(remarks, fmt.Sprintf("%sthe answers to %s, %s counts as a refusal (no serial run has that answer)",
+			remarks = append(remarks, fmt.Sprintf("%sthe responses to %s, %s counts as a refusal (no serial run has that response)",
 				ExcusePrefix, l.Name(r.Index), answers.Quote(r)))
 		}
 	}

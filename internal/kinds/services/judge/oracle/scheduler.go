@@ -25,7 +25,7 @@ func (o *Oracle) compileScheduler(s *Story, l *servicelog.Log) {
 func (o *Oracle) reviewScheduler(s *Story, j *Judgement) error {
 	if s.Alone && j.Rows != nil {
 		j.withdrawChecks()
-		return learn.Inconclusive("the ticks of one copy are not regular: %s", servicelog.Compare(j.Serial[1].Rows, j.Rows)[0])
+		return learn.Inconclusive("the ticks of one replica are not regular: %s", servicelog.Compare(j.Serial[1].Rows, j.Rows)[0])
 	}
 	return o.reviewDaemon(s, j)
 }

@@ -80,6 +80,6 @@ func (o *Oracle) NoteUnfinished(s *Story, l *servicelog.Log, waited time.Duratio
 		s.Stuck = fmt.Sprintf("after %v, the item is still unfinished in %s", waited, pending[0])
 		s.StillQueued = true
 	case worker.ShowsEffect() && !worker.HasEffect(s.Changes):
-		s.Stuck = fmt.Sprintf("after %v, the item has had no effect, and no copy takes it again", waited)
+		s.Stuck = fmt.Sprintf("after %v, the item has had no effect, and no replica takes it again", waited)
 	}
 }

@@ -55,7 +55,7 @@ func NewFilter(ignored []string, hide func(string) string) *Filter {
 const (
 	isLock    = "locks"
 	isNoise   = "values that differ between equal runs"
-	isTimer   = "rows that idle copies change"
+	isTimer   = "rows that idle replicas change"
 	isCounter = "counters"
 	isIgnored = "--ignore"
 	isQueue   = "the queue's bookkeeping"

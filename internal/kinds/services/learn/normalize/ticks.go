@@ -142,5 +142,5 @@ func (t *Ticks) String() string {
 	}
 	slices.Sort(names)
 	period := t.Period.Round(100 * time.Millisecond)
-	return fmt.Sprintf("one copy ticks every %v, and changes %s", period, strings.Join(names, ", "))
+	return fmt.Sprintf("one replica ticks every %v, and changes %s", period, strings.Join(names, ", "))
 }

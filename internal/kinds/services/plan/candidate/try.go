@@ -47,7 +47,7 @@ func (t Try) cause() string {
 	case t.Rejection != "":
 		return "A server rejected " + t.Rejection
 	case t.OnNewCopy:
-		return "A new copy does the same, so the request depends on more than the restored data, as on a token that expires or on a file"
+		return "A new replica does the same, so the request depends on more than the restored data, as on a token that expires or on a file"
 	}
-	return "The copy had answered requests before, and may remember them, as a cache or a rate limit does"
+	return "The replica had answered requests before, and may remember them, as a cache or a rate limit does"
 }
