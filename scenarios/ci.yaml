@@ -4,7 +4,7 @@
 # docs/reference/stories.md. With --named it runs these scenarios. Each lists in "excuse" the properties
 # that a correct lock may break there, and why. All other violations count.
 name: ci
-summary: A gate for a lock of your own, of any kind, in about a minute
+summary: A gate for a lock of any kind
 safe_to: avoid duplicate work
 generate: true
 scenarios:

@@ -1,137 +1,103 @@
 package main
 
 import (
-	"slices"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/lockcheck/lockcheck/internal/present/manual"
 )
 
-// flagGroup is a heading in the help, with the names of its flags.
-type flagGroup struct{ title, names string }
-
-// Groups that the commands for locks and for programs share.
-var (
-	verdictFlags = flagGroup{"What counts", "strict accept baseline write-baseline allow-inconclusive gate property"}
-	outputFlags  = flagGroup{"Output", "out junit github json tap format brief stderr save keep help"}
-	serverGroup  = flagGroup{"Servers", "server server-url nodes bin versions network runtime redis-version etcd-version postgres-version pgbouncer-version"}
-)
-
-// The groups of each kind of command. The usual flags come first.
-var (
-	programGroups = []flagGroup{
-		{"What to test", "tests request browse load once"},
-		{"Your program", "backend data env build setup beside ttl name timeout confine"},
-		{"Recorded tests", "only skip shard allow-failed-tests base-port"},
-		{"Requests", "header prepare linger"},
-		{"Compose", "compose service port env-file profile store without"},
-		{"Outside APIs", "api api-answer api-mock allow-host"},
-		{"Comparison", "ignore refused invariant reset strict-sessions"},
-		{"Global lock", "probe work idle ready"},
-		{"Faults and time", "faults budget parallel fail-fast seed"},
-		verdictFlags, outputFlags, serverGroup,
-	}
-	lockGroups = []flagGroup{
-		{"A service, a worker or a job", strings.Join(usualOfPrograms, " ")},
-		{"The lock", "library client variant hooks backend resource ttl production-ttl endpoints allow-remote"},
-		{"Leases and pauses", "leases pauses deaths least most tail"},
-		{"The matrix", "quick full against from"},
-		{"Faults and time", "verify faults budget shard time for repeat parallel fail-fast named patience seed"},
-		verdictFlags, outputFlags, serverGroup,
-	}
-	logGroups = []flagGroup{
-		{"Events in your logs", "value field phrases ignore name-case"},
-		{"Times in your logs", "skew zone date date-order time-unit ttl-unit"},
-		{"What to check", "ttl drift model initial convention gate property timeout"},
-		{"Input and output", "format ascii json out help"},
-	}
-)
-
-// groupsOf returns the groups for a command's flags.
-func groupsOf(c *cobra.Command) []flagGroup {
-	switch {
-	case c.Name() == "program":
-		return programGroups
-	case c.Flag("phrases") != nil:
-		return logGroups
-	}
-	return lockGroups
+// usualFlags are the flags that the help of run shows, each with a text that fits on one line.
+var usualFlags = []struct{ name, usage string }{
+	{"backend", "servers to start, such as redis or etcd"},
+	{"library", "published lock to test, as NAME[@VERSION]"},
+	{"client", "command of the adapter of your own lock"},
+	{"production-ttl", "lease that your lock has in production"},
+	{"faults", "faults to inject, as in pause,partition"},
+	{"tests", "command of your service's tests"},
+	{"request", "request to race, as 'POST /orders'"},
+	{"only", "test only the routes with this text"},
+	{"strict", "fail if a part of the test was left out"},
+	{"baseline", "file of known findings, which pass"},
+	{"budget", "time limit of the whole test"},
+	{"seed", "seed of all random choices"},
+	{"junit", "write JUnit XML to this file"},
 }
 
-// mostUngrouped is the largest number of flags that help lists without headings.
-const mostUngrouped = 12
+const afterUsualFlags = `All flags for a lock:                       lockcheck help lock
+All flags for a service, worker or job:     lockcheck help service
 
-// otherFlags is the heading of the flags without a group.
-const otherFlags = "Flags"
+Exit status: 0 passed, 1 finding, 2 wrong input, 3 inconclusive,
+4 a server, a client or the machine failed, 130 interrupted.`
 
-// flagSections returns the visible flags of a command under their headings, wrapped to width columns.
-// A flag stands in the first group that names it.
-func flagSections(c *cobra.Command, width int) (sections []manual.Section) {
-	var left []*pflag.Flag
-	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if !f.Hidden {
-			left = append(left, f)
+// helpTopics has the arguments of help that name no command, each with the command whose flags it lists.
+var helpTopics = map[string]struct{ title, command string }{
+	"lock":    {`The flags of "lockcheck run" for a lock.`, "run"},
+	"service": {`The flags of "lockcheck run" for a service, a worker or a job.`, "program"},
+}
+
+// commandsTemplate replaces cobra's list of the root's commands. Only those of a group get a line each.
+const commandsTemplate = `{{if not .HasParent}}{{$all := .Commands}}{{range $group := .Groups}}
+
+{{.Title}}{{range $all}}{{if eq .GroupID $group.ID}}
+  {{rpad .Name 10}} {{.Short}}{{end}}{{end}}{{end}}
+
+More commands:
+ {{range $all}}{{if and .IsAvailableCommand (not .GroupID)}} {{.Name}}{{end}}{{end}}{{else if .HasAvailableSubCommands}}`
+
+// setHelp shortens the help of the root and of run, groups the flags, and adds the topics. The root must have its commands.
+func (a *app) setHelp(root *cobra.Command) {
+	cobra.AddTemplateFunc("flagHelp", func(c *cobra.Command) string {
+		if c.Name() == "run" {
+			return usualFlagHelp(c, a.width())
 		}
+		return flagHelp(c, a.width())
 	})
-	add := func(title string, flags []*pflag.Flag) {
-		if len(flags) > 0 {
-			sections = append(sections, manual.Section{Title: title, Text: flagUsages(flags, width)})
-		}
-	}
-	if len(left) > mostUngrouped {
-		for _, group := range groupsOf(c) {
-			var members []*pflag.Flag
-			for name := range strings.FieldsSeq(group.names) {
-				if i := slices.IndexFunc(left, func(f *pflag.Flag) bool { return f.Name == name }); i >= 0 {
-					members = append(members, left[i])
-					left = slices.Delete(left, i, i+1)
-				}
-			}
-			add(group.title, members)
-		}
-	}
-	add(otherFlags, left)
-	return sections
+	usage := root.UsageTemplate()
+	commands := strings.Index(usage, "{{$cmds := .Commands}}")
+	beforeCommands := strings.TrimSuffix(usage[:commands], "{{if .HasAvailableSubCommands}}")
+	flags := strings.Index(usage, "{{if .HasAvailableLocalFlags}}")
+	afterFlags := strings.Index(usage, "{{if .HasAvailableInheritedFlags}}")
+	root.SetUsageTemplate(beforeCommands + commandsTemplate + usage[commands:flags] +
+		"{{if .HasAvailableLocalFlags}}\n\n{{flagHelp .}}{{end}}" + usage[afterFlags:])
+	a.addHelpTopics(root)
 }
 
-// givenOnce is the annotation of a flag that collects its values only to refuse a second one.
-const givenOnce = "given once"
-
-// flagUsages lists flags in the given order. It replaces the names of Go's types that pflag would print.
-func flagUsages(flags []*pflag.Flag, width int) string {
-	set := pflag.NewFlagSet("", pflag.ContinueOnError)
-	set.SortFlags = false
-	for _, f := range flags {
-		shown := *f
-		if kind := f.Value.Type(); kind == "stringArray" || kind == "stringToString" {
-			shown.Value = repeatedText{f.Value}
-			shown.DefValue = ""
-			if _, once := f.Annotations[givenOnce]; !once {
-				shown.Usage += " (repeatable)"
-			}
+// addHelpTopics extends cobra's command help. Cobra's own topics are commands that exit with 0,
+// so a mistyped "lockcheck service" would pass in CI.
+func (a *app) addHelpTopics(root *cobra.Command) {
+	root.InitDefaultHelpCmd()
+	help, _, _ := root.Find([]string{"help"})
+	helpOnCommand := help.Run
+	help.Run = func(c *cobra.Command, args []string) {
+		topic, isTopic := helpTopics[strings.Join(args, " ")]
+		if !isTopic {
+			helpOnCommand(c, args)
+			return
 		}
-		set.AddFlag(&shown)
+		owner, _, _ := root.Find([]string{topic.command})
+		fmt.Fprintf(a.stdout, "%s\n\n%s\n", topic.title, flagHelp(owner, a.width()))
 	}
-	return strings.TrimRight(set.FlagUsagesWrapped(width), "\n")
 }
 
-// repeatedText presents a flag that collects its values as a string without a default.
-type repeatedText struct{ pflag.Value }
-
-// Type implements pflag.Value.
-func (repeatedText) Type() string { return "string" }
-
-// String implements pflag.Value.
-func (repeatedText) String() string { return "" }
+// usualFlagHelp returns the short help on the flags of run.
+func usualFlagHelp(run *cobra.Command, width int) string {
+	var usual manual.Section
+	for _, f := range usualFlags {
+		shown := presented(run.Flag(f.name))
+		shown.Usage = f.usage
+		usual.Flags = append(usual.Flags, shown)
+	}
+	return "Usual flags:\n" + usual.Text(width) + "\n\n" + afterUsualFlags
+}
 
 // flagHelp returns the help on a command's flags, and the notes that follow them.
 func flagHelp(c *cobra.Command, width int) string {
 	var parts []string
-	for _, s := range flagSections(c, width) {
-		parts = append(parts, s.Title+":\n"+s.Text)
+	for _, s := range flagSections(c) {
+		parts = append(parts, s.Title+":\n"+s.Text(width))
 	}
 	if notes := c.Annotations[manual.Notes]; notes != "" {
 		parts = append(parts, notes)
@@ -141,13 +107,3 @@ func flagHelp(c *cobra.Command, width int) string {
 
 // withNotes returns the annotations of a command whose help has a text after its flags.
 func withNotes(text string) map[string]string { return map[string]string{manual.Notes: text} }
-
-// setHelp makes help group the flags and wrap at words.
-func (a *app) setHelp(root *cobra.Command) {
-	cobra.EnableCommandSorting = false
-	cobra.AddTemplateFunc("flagHelp", func(c *cobra.Command) string { return flagHelp(c, a.width()) })
-	usage := root.UsageTemplate()
-	from, to := "{{if .HasAvailableLocalFlags}}", "{{if .HasAvailableInheritedFlags}}"
-	i, j := strings.Index(usage, from), strings.Index(usage, to)
-	root.SetUsageTemplate(usage[:i] + from + "\n\n{{flagHelp .}}{{end}}" + usage[j:])
-}

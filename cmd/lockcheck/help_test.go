@@ -4,6 +4,8 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -36,13 +38,14 @@ func TestEveryCommandPrintsHelp(t *testing.T) {
 func TestEveryFlagOfALongHelpHasAGroup(t *testing.T) {
 	for _, c := range (&app{stdout: io.Discard, stderr: io.Discard}).root().Commands() {
 		c.InitDefaultHelpFlag()
-		for _, s := range flagSections(c, 0) { // without wrapping, each flag has one line
-			isShort := len(flagSections(c, 0)) == 1 && strings.Count(s.Text, "\n") < mostUngrouped
+		for _, s := range flagSections(c) {
+			text := s.Text(0)
+			isShort := len(flagSections(c)) == 1 && len(s.Flags) <= mostUngrouped
 			if s.Title == otherFlags && !isShort {
-				t.Errorf("%s: add these flags to a group in help.go:\n%s", c.Name(), s.Text)
+				t.Errorf("%s: add these flags to a group in help_flags.go:\n%s", c.Name(), text)
 			}
-			if strings.Contains(s.Text, "stringArray") || strings.Contains(s.Text, "stringToString") || strings.Contains(s.Text, "(default [])") {
-				t.Errorf("%s shows Go's types:\n%s", c.Name(), s.Text)
+			if strings.Contains(text, "stringArray") || strings.Contains(text, "stringToString") || strings.Contains(text, "(default [])") {
+				t.Errorf("%s shows Go's types:\n%s", c.Name(), text)
 			}
 		}
 	}
@@ -56,6 +59,66 @@ func TestTheFlagForTestsIsOnTheFirstScreen(t *testing.T) {
 		before, _, found := strings.Cut(stdout.String(), "--tests string")
 		if line := strings.Count(before, "\n") + 1; !found || line > screen {
 			t.Errorf("%s --help has no --tests before line %d", command, line)
+		}
+	}
+}
+
+// helpOf returns the output of a command line that must succeed, in a terminal of 80 columns.
+func helpOf(t *testing.T, args ...string) string {
+	t.Helper()
+	t.Setenv("COLUMNS", "80")
+	var stdout strings.Builder
+	if status := (&app{stdout: &stdout, stderr: io.Discard}).execute(t.Context(), args); status != 0 {
+		t.Fatalf("%v: status %d", args, status)
+	}
+	return stdout.String()
+}
+
+func TestTheHelpDescribesNineCommandsAndNamesTheOthers(t *testing.T) {
+	help := helpOf(t, "--help")
+	_, rest, _ := strings.Cut(help, "More commands:\n")
+	others, _, _ := strings.Cut(rest, "\n")
+	described := 0
+	for _, c := range (&app{stdout: io.Discard, stderr: io.Discard}).root().Commands() {
+		if !c.IsAvailableCommand() {
+			continue
+		}
+		if strings.Contains(help, c.Short) {
+			described++
+		} else if !slices.Contains(strings.Fields(others), c.Name()) {
+			t.Errorf("the help does not name %s", c.Name())
+		}
+	}
+	if described != 9 {
+		t.Errorf("the help describes %d commands:\n%s", described, help)
+	}
+}
+
+func TestTheHelpOfRunIsShortAndLeadsToEveryFlag(t *testing.T) {
+	const twoScreens = 48
+	help := helpOf(t, "run", "--help")
+	if lines := strings.Count(help, "\n"); lines > twoScreens {
+		t.Errorf("the help of run has %d lines", lines)
+	}
+	var topics string
+	for topic := range helpTopics {
+		if !strings.Contains(help, "lockcheck help "+topic) {
+			t.Errorf("the help of run does not point to the topic %s", topic)
+		}
+		topics += helpOf(t, "help", topic)
+	}
+	(&app{}).runCommand().Flags().VisitAll(func(f *pflag.Flag) {
+		listed := regexp.MustCompile(`(?m)^ +--` + f.Name + `[ \[]`).MatchString(topics)
+		if !f.Hidden && !listed {
+			t.Errorf("no topic explains --%s", f.Name)
+		}
+	})
+}
+
+func TestATopicOfTheHelpIsNoCommand(t *testing.T) {
+	for topic := range helpTopics {
+		if status := (&app{stdout: io.Discard, stderr: io.Discard}).execute(t.Context(), []string{topic}); status != exitUsage {
+			t.Errorf("lockcheck %s: status %d", topic, status)
 		}
 	}
 }

@@ -3,13 +3,11 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
-	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
 	"github.com/lockcheck/lockcheck/internal/library"
@@ -19,8 +17,9 @@ import (
 )
 
 // lists returns, for each argument of the command, the rows to print: names with their
-// descriptions. A row without a description is a heading.
+// descriptions.
 var lists = map[string]func() ([][2]string, error){
+	"suites":    listSuites,
 	"scenarios": listScenarios,
 	"libraries": func() (rows [][2]string, _ error) {
 		for _, l := range library.All() {
@@ -41,24 +40,7 @@ var lists = map[string]func() ([][2]string, error){
 		}
 		return rows, nil
 	},
-	"backends": func() ([][2]string, error) {
-		var rows [][2]string
-		for _, name := range backends.Names() {
-			b, err := backends.Find(name)
-			if err != nil {
-				return nil, err
-			}
-			summary := b.Summary
-			if len(b.Traits) > 0 {
-				summary += " [" + strings.Join(b.Traits, ", ") + "]"
-			}
-			if err := testable(b); err != nil {
-				summary += " (unavailable: " + err.Error() + ")"
-			}
-			rows = append(rows, [2]string{name, summary})
-		}
-		return rows, nil
-	},
+	"backends": listBackends,
 	"resources": func() ([][2]string, error) {
 		var rows [][2]string
 		for _, name := range resource.Names() {
@@ -89,47 +71,11 @@ var lists = map[string]func() ([][2]string, error){
 	},
 }
 
-// listScenarios lists the scenarios by suite, the shortest suite first.
-func listScenarios() ([][2]string, error) {
-	all, err := scenarios.List()
-	if err != nil {
-		return nil, err
-	}
-	suites, err := scenarios.ListSuites()
-	if err != nil {
-		return nil, err
-	}
-	slices.SortStableFunc(suites, func(a, b *scenarios.Suite) int { return len(a.Scenarios) - len(b.Scenarios) })
-	suites = append(suites, &scenarios.Suite{Summary: "Others"})
-	for _, s := range all {
-		others := suites[len(suites)-1]
-		if !slices.ContainsFunc(suites, func(suite *scenarios.Suite) bool { return slices.Contains(suite.Scenarios, s.Name) }) {
-			others.Scenarios = append(others.Scenarios, s.Name)
-		}
-	}
-	var rows [][2]string
-	listed := map[string]bool{}
-	for _, suite := range suites {
-		heading := suite.Summary
-		if suite.Name != "" {
-			heading += " (suite " + suite.Name + ")"
-		}
-		rows = append(rows, [2]string{heading})
-		for _, s := range all {
-			if slices.Contains(suite.Scenarios, s.Name) && !listed[s.Name] {
-				listed[s.Name] = true
-				rows = append(rows, [2]string{s.Name, s.Summary})
-			}
-		}
-	}
-	return rows, nil
-}
-
 func (a *app) listCommand() *cobra.Command {
-	names := []string{"scenarios", "libraries", "backends", "resources", "faults", "moves"}
+	names := []string{"suites", "scenarios", "libraries", "backends", "resources", "faults", "moves"}
 	return &cobra.Command{
 		Use:       "list [" + strings.Join(names, "|") + "]",
-		Short:     "List the scenarios, libraries, backends, resources, faults and moves",
+		Short:     "List the suites, scenarios, libraries, backends, resources, faults and moves",
 		Args:      cobra.MaximumNArgs(1),
 		ValidArgs: names,
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -159,15 +105,8 @@ func (a *app) list(name string) error {
 		return environment(err)
 	}
 	w := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
-	for i, row := range rows {
-		switch {
-		case row[1] != "":
-			fmt.Fprintf(w, "%s\t%s\n", row[0], row[1])
-		case i == 0:
-			fmt.Fprintf(w, "%s\n", row[0])
-		default:
-			fmt.Fprintf(w, "\n%s\n", row[0])
-		}
+	for _, row := range rows {
+		fmt.Fprintf(w, "%s\t%s\n", row[0], row[1])
 	}
 	return w.Flush()
 }

@@ -83,25 +83,22 @@ func (a *app) root() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "lockcheck",
 		Short: "Test a distributed lock, and the service that relies on it",
-		Long: `lockcheck tests a distributed lock, and then the service around it.
+		Long: `lockcheck is a Jepsen-style harness for distributed locks. It starts real servers, drives
+concurrent clients, and injects pauses, partitions and failovers. It then checks the history
+for mutual exclusion, leases, fencing and linearizability. It also finds races in the
+service around a lock.
 
-For a lock, it starts real servers, injects pauses, partitions and failovers, and checks
-mutual exclusion, leases and fencing. For a service, it runs two unchanged copies and lets
-their requests overlap. The final data must be as if the requests had run one at a time.
-lockcheck also tests workers and jobs, and checks the logs of an incident.
-
-Glossary: https://github.com/lockcheck/lockcheck/blob/main/docs/glossary.md`,
-		Example: `  Test a lock:
-    lockcheck reproduce gc-pause                    see a lock fail
-    lockcheck run ci --library redisson             test a published library
-    lockcheck init python && lockcheck run          test your own (also node, go, java, shell)
-
-  Test the service around it:
-    lockcheck init spring && lockcheck run          test your application (also django, express)
-    lockcheck run compose.yaml --tests 'npm test'   test the service of a compose file
-
-  Check the logs of an incident:
-    lockcheck check web-1.log web-2.log             find two holders of one lock`,
+Manual: https://github.com/lockcheck/lockcheck#documentation`,
+		Example: `  # See two clients hold one lock:
+  lockcheck reproduce gc-pause
+  # Run many clients under random faults:
+  lockcheck run contention --backend etcd --faults pause,partition
+  # Run a suite of scenarios, and compare the results with the expected ones:
+  lockcheck verify start --backend etcd
+  # Gate CI on your own lock. "lockcheck init python" (or node, go, java) writes its adapter:
+  lockcheck run ci --backend redis --client ./my-lock --strict --production-ttl 30s
+  # Find races in a service:
+  lockcheck run compose.yaml --tests 'npm test'`,
 		Version:       programVersion(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -123,17 +120,16 @@ Glossary: https://github.com/lockcheck/lockcheck/blob/main/docs/glossary.md`,
 	root.Args = knownCommand
 	root.PersistentFlags().BoolVarP(&a.quiet, "quiet", "q", false, "show no progress")
 	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "add the checked properties, notes and versions to each report")
-	a.setHelp(root)
+	cobra.EnableCommandSorting = false
 	root.SetOut(a.stdout)
 	root.SetErr(a.stderr)
 	for _, group := range []struct {
 		title    string
 		commands []*cobra.Command
 	}{
-		{"Start here:", []*cobra.Command{a.initCommand(), a.runCommand(), a.programCommand(), a.reproduceCommand(), a.checkCommand()}},
-		{"Look at runs:", []*cobra.Command{a.openCommand(), a.explainCommand(), a.replayCommand(), a.shrinkCommand(), a.plotCommand(), a.serveCommand()}},
-		{"Choose a lock:", []*cobra.Command{a.listCommand(), a.matrixCommand(), a.benchCommand(), a.sweepCommand()}},
-		{"Test a lock further:", []*cobra.Command{a.verifyCommand(), a.huntCommand(), a.watchCommand(), a.protocolCheckCommand(), a.faultsCommand(), a.mutantsCommand()}},
+		{"Test:", []*cobra.Command{a.reproduceCommand(), a.runCommand(), a.verifyCommand(), a.initCommand()}},
+		{"Inspect:", []*cobra.Command{a.checkCommand(), a.openCommand(), a.replayCommand()}},
+		{"Look up:", []*cobra.Command{a.listCommand(), a.doctorCommand()}},
 	} {
 		root.AddGroup(&cobra.Group{ID: group.title, Title: group.title})
 		for _, c := range group.commands {
@@ -141,7 +137,13 @@ Glossary: https://github.com/lockcheck/lockcheck/blob/main/docs/glossary.md`,
 		}
 		root.AddCommand(group.commands...)
 	}
-	root.AddCommand(a.doctorCommand(), a.schemaCommand(), a.cleanupCommand(), a.versionCommand(), a.referenceCommand())
+	root.AddCommand(
+		a.programCommand(), a.huntCommand(), a.watchCommand(), a.protocolCheckCommand(),
+		a.explainCommand(), a.shrinkCommand(), a.plotCommand(), a.serveCommand(),
+		a.matrixCommand(), a.benchCommand(), a.sweepCommand(), a.faultsCommand(), a.mutantsCommand(),
+		a.schemaCommand(), a.cleanupCommand(), a.versionCommand(), a.referenceCommand(),
+	)
+	a.setHelp(root)
 	return root
 }
 

@@ -17,6 +17,17 @@ import (
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
+const lockNotes = `To describe a lock in lockcheck.yaml, set "library" or "client" for the lock itself, and
+"backend" or "server" for its servers. The other fields are "build", "scenarios", "nodes",
+"ttl", "production-ttl", "hooks" and "variants". If you name a scenario on the command line,
+lockcheck runs it against the lock in lockcheck.yaml. To test a built-in lock instead, give
+--backend without --client.
+
+The suite "ci" generates test cases, called stories, and runs them all. A short --budget
+ends the suite early, and a long one adds less likely stories. With any other scenario,
+--budget repeats the scenario until the time is up, and lockcheck reports an upper bound on
+the rate of violations.`
+
 func (a *app) runCommand() *cobra.Command {
 	var f runFlags
 	var gated gateFlags
@@ -25,41 +36,16 @@ func (a *app) runCommand() *cobra.Command {
 	var shardText string
 	c := &cobra.Command{
 		Use:   "run [FILE|SCENARIO...] [-- COMMAND...]",
-		Short: "Test your application or lock, as lockcheck.yaml or the flags describe it",
-		Long: `Test the application or the lock in lockcheck.yaml, which lockcheck init writes.
-Flags override the settings in that file. To read a different file, give FILE: another
-lockcheck.yaml, a compose file, or a folder that contains one of these.
-
-For a service, a worker or a job, you can use every flag in "lockcheck program --help".
-For a lock, you can name scenarios, or a suite of scenarios such as ci.`,
-		Example: `  lockcheck run
-  lockcheck run --only 'POST /orders'
-  lockcheck run compose.yaml --tests 'npx playwright test'
-  lockcheck run ci --library redisson --backend redis-sentinel
-  lockcheck run ci --backend redis --client './my-lock' --baseline known.json
-  lockcheck run contention --backend etcd --faults pause,partition --budget 5m`,
-		Annotations: withNotes(`Without an argument, lockcheck reads lockcheck.yaml or lockcheck.yml in the current folder.
-If neither file exists, lockcheck reads the compose file in that folder.
-
-To describe a lock in lockcheck.yaml, set "library" or "client" for the lock itself, and
-"backend" or "server" for its servers. The other fields are "build", "scenarios", "nodes",
-"ttl", "production-ttl" and "variants". If you name a scenario on the command line,
-lockcheck runs it against the lock in lockcheck.yaml. To test a built-in lock instead, give
---backend without --client.
-
-The suite "ci" generates a list of test cases, called stories, and runs them all. A short
---budget ends the suite early. With a long --budget, lockcheck adds further, less likely
-stories. If you give --budget with any other scenario, lockcheck repeats that scenario until
-the time is up. It then reports a statistical upper bound on the rate of violations per run.
-
-A variant is the same lock with other options. After the usual options, "ci" gives each
-variant a short search. With --budget, the variants get whole searches, and share the
-second half of the time.
-
-The exit status is 0 after a pass, 1 after a finding, 2 for a wrong command line or file,
-3 if the test proved nothing, 4 if a server, a client or the machine failed, and 130 after
-an interrupt.`),
-		SuggestFor: []string{"test"},
+		Short: "Test a lock or a service, as lockcheck.yaml or the flags describe it",
+		Long: `Test a lock with scenarios or a suite, or test a service for races. FILE is a
+lockcheck.yaml, a compose file, or a folder with one of them. The default is
+the current folder. Flags override the file's settings.`,
+		Example: `  lockcheck run contention --backend etcd --faults pause,partition
+  lockcheck run ci --library redisson
+  lockcheck run ci --backend redis --client ./my-lock --strict --production-ttl 30s
+  lockcheck run compose.yaml --tests 'npx playwright test'`,
+		Annotations: withNotes(lockNotes),
+		SuggestFor:  []string{"test"},
 		Args: func(c *cobra.Command, args []string) error {
 			if !namesScenarios(args) || a.signOfProgram(c, args) != "" {
 				return nil
@@ -135,7 +121,7 @@ an interrupt.`),
 	f.addEndpoints(c)
 	f.addPace(c, 1)
 	parallel := c.Flags().Lookup("parallel")
-	parallel.Usage += " (default: scenarios run one at a time, and generated stories run as many at a time as the machine can handle). For a service, a worker or a job, the defaults differ: see lockcheck program --help"
+	parallel.Usage += " (default: scenarios run one at a time, and generated stories run as many at a time as the machine can handle)"
 	parallel.DefValue = "0" // keeps help from adding "(default 1)"
 	c.Flags().Lookup("ttl").Usage = "lease (TTL) that the clients request (default: the lease in the scenario's file. Generated stories use 400ms, or the shortest lease that the servers allow if that is longer)"
 	c.Flags().Lookup(settings.ProductionTTLField).Hidden = false

@@ -16,9 +16,6 @@ import (
 
 // This file lets the command run take every command line of the command program.
 
-// usualOfPrograms are the flags of program that the help of run shows.
-var usualOfPrograms = []string{"tests", "request", "only", "skip", "ignore", program.AcceptField}
-
 // onlyOfPrograms is the annotation of a flag that run has from program.
 const onlyOfPrograms = "only of programs"
 
@@ -26,7 +23,6 @@ const onlyOfPrograms = "only of programs"
 func (a *app) addProgramFlags(run *cobra.Command) {
 	a.programCommand().Flags().VisitAll(func(f *pflag.Flag) {
 		if run.Flags().Lookup(f.Name) == nil {
-			f.Hidden = !slices.Contains(usualOfPrograms, f.Name)
 			f.Annotations = map[string][]string{onlyOfPrograms: nil}
 			run.Flags().AddFlag(f)
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 // visibleCommands returns the commands that users see, with the root first.
@@ -27,35 +28,77 @@ func longDescription(c *cobra.Command) string {
 	return c.Short + "."
 }
 
-// commands returns the page of all commands with their flags.
+// commands returns the page of all commands. A flag or a note that several commands share stands only under the first.
 func commands(root *cobra.Command, flags Flags) []byte {
-	d := newDocument("Commands", longDescription(root),
-		"`lockcheck COMMAND --help` prints the section of that command. The [glossary](../glossary.md) defines the terms, and the guide to CI lists the [exit statuses](../ci.md#exit-status).")
-	all := visibleCommands(root)[1:]
-	var rows [][]string
-	for _, c := range all {
-		rows = append(rows, []string{fmt.Sprintf("[%s](#%s)", c.CommandPath(), anchor(c.CommandPath())), c.Short})
+	d := newDocument("Commands",
+		"This page has every command and flag. A flag that several commands share is explained under the first of them. "+
+			"The guide to CI lists the [exit statuses](../ci.md#exit-status).")
+	var all []*cobra.Command
+	var links []string
+	for _, c := range root.Commands() {
+		if c.IsAvailableCommand() {
+			all = append(all, c)
+			links = append(links, commandLink(c))
+		}
 	}
-	d.table([]string{"command", "what it does"}, rows)
+	d.paragraph(strings.Join(links, " · "))
+	d.paragraph("All commands take these flags:")
+	d.code(root.PersistentFlags().FlagUsagesWrapped(pageWidth))
+	explained := explanations{}
 	for _, c := range all {
 		d.heading(2, c.CommandPath())
 		d.paragraph(prose(longDescription(c)))
-		d.code(c.UseLine())
-		if c.HasExample() {
-			d.paragraph("Examples:")
-			d.code(c.Example)
-		}
-		for _, s := range flags(c, 110) {
-			d.paragraph(s.Title + ":")
-			d.code(s.Text)
-		}
-		if notes := c.Annotations[Notes]; notes != "" {
+		d.code(strings.TrimSpace(c.UseLine() + "\n\n" + c.Example))
+		d.flags(c, flags(c), explained)
+		if notes := c.Annotations[Notes]; notes != "" && explained.owner(notes, c) == c {
 			d.paragraph(prose(notes))
 		}
 	}
-	d.heading(2, "Flags of all commands")
-	d.code(root.PersistentFlags().FlagUsagesWrapped(110))
 	return d.Bytes()
+}
+
+// pageWidth is the width of the lists of flags, in columns.
+const pageWidth = 110
+
+// explanations has, for each text, the command under which the page prints it.
+type explanations map[string]*cobra.Command
+
+// owner returns the command that has a text. That is c, unless an earlier command has the text.
+func (e explanations) owner(text string, c *cobra.Command) *cobra.Command {
+	if e[text] == nil {
+		e[text] = c
+	}
+	return e[text]
+}
+
+// flags explains the flags of c that no earlier command has, and links to the others.
+func (d *document) flags(c *cobra.Command, sections []Section, explained explanations) {
+	var own Section
+	var earlier []*cobra.Command
+	shared := map[*cobra.Command][]string{}
+	for _, section := range sections {
+		for _, f := range section.Flags {
+			owner := explained.owner(Section{Flags: []*pflag.Flag{f}}.Text(0), c)
+			if owner == c {
+				own.Flags = append(own.Flags, f)
+				continue
+			}
+			if shared[owner] == nil {
+				earlier = append(earlier, owner)
+			}
+			shared[owner] = append(shared[owner], "--"+f.Name)
+		}
+	}
+	if own.Flags != nil {
+		d.code(own.Text(pageWidth))
+	}
+	for _, owner := range earlier {
+		d.paragraph(fmt.Sprintf("As for %s: %s.", commandLink(owner), codes(shared[owner], ", ")))
+	}
+}
+
+func commandLink(c *cobra.Command) string {
+	return fmt.Sprintf("[%s](#%s)", code(c.Name()), anchor(c.CommandPath()))
 }
 
 // prose formats indented lines, which are examples, as code.

@@ -35,9 +35,9 @@ func manPage(name string, c *cobra.Command, flags Flags, statuses []Status) []by
 	if c.HasAvailableLocalFlags() {
 		section("OPTIONS")
 	}
-	for _, s := range flags(c, 78) {
+	for _, s := range flags(c) {
 		fmt.Fprintf(&b, ".SS %s\n", roff(s.Title))
-		writeBlock(s.Text)
+		writeBlock(s.Text(78))
 	}
 	if notes := c.Annotations[Notes]; notes != "" {
 		section("NOTES")

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 // Page is a file of the manual.
@@ -25,10 +26,23 @@ type Status struct {
 }
 
 // Section is a part of a command's flags, under its heading.
-type Section struct{ Title, Text string }
+type Section struct {
+	Title string
+	Flags []*pflag.Flag
+}
 
-// Flags returns the flags of a command as its help lists them, wrapped to width columns.
-type Flags func(c *cobra.Command, width int) []Section
+// Text lists the flags in their order, wrapped to width columns.
+func (s Section) Text(width int) string {
+	set := pflag.NewFlagSet("", pflag.ContinueOnError)
+	set.SortFlags = false
+	for _, f := range s.Flags {
+		set.AddFlag(f)
+	}
+	return strings.TrimRight(set.FlagUsagesWrapped(width), "\n")
+}
+
+// Flags returns the flags of a command as its help lists them.
+type Flags func(c *cobra.Command) []Section
 
 // Notes is the annotation of a command with the text that follows its flags.
 const Notes = "notes"
@@ -36,24 +50,11 @@ const Notes = "notes"
 // Markdown returns the generated pages of docs/reference.
 func Markdown(root *cobra.Command, flags Flags) ([]Page, error) {
 	root.InitDefaultCompletionCmd() // cobra would only add it when a command is executed
-	pages := []Page{
-		{"commands.md", commands(root, flags)},
-		{"faults.md", faults()},
-		{"moves.md", allMoves()},
-		{"verdicts.md", verdicts()},
-		{"figures.md", figures()},
+	scenarioPage, err := scenario()
+	if err != nil {
+		return nil, fmt.Errorf("scenario.md: %w", err)
 	}
-	for _, p := range []struct {
-		name string
-		make func() ([]byte, error)
-	}{{"scenario.md", scenario}, {"scenarios.md", builtIn}, {"backends.md", lockSystems}} {
-		text, err := p.make()
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", p.name, err)
-		}
-		pages = append(pages, Page{p.name, text})
-	}
-	return pages, nil
+	return []Page{{"commands.md", commands(root, flags)}, {"scenario.md", scenarioPage}}, nil
 }
 
 // document is a Markdown page in progress.

@@ -15,42 +15,39 @@ import (
 func scenario() ([]byte, error) {
 	root := scenarios.Tree(checker.PropertyNames())
 	d := newDocument("Scenario files",
-		"A *scenario* is a test case for a lock, written in YAML. This page lists every field of a scenario file. `lockcheck schema` prints the same fields as a JSON Schema for your editor. "+
-			"[Writing a scenario](../writing-a-scenario.md) has examples.",
+		"This page lists the fields of scenario files and story files, and the [faults](#faults), [moves](#moves), [traits](#traits), [figures](#figures) and [notes](#codes-of-notes) that they name. "+
+			"[Write a scenario](../writing-a-scenario.md) has examples. `lockcheck schema` prints the fields as a JSON Schema for your editor.",
 		"A *duration* is either a time, such as `200ms`, or a multiple of the lease, such as `1.2 ttl`.")
 	d.heading(2, "A scenario")
-	d.paragraph("These fields are at the top level of the file. Other pages list the [backends](backends.md#backends), [traits](backends.md#traits), " +
-		"[resources](backends.md#resources), [capabilities](../client-protocol.md#capabilities), [properties](verdicts.md#properties) and [figures](figures.md) that the fields refer to.")
 	if err := d.fields("", root.Else); err != nil {
 		return nil, err
 	}
 	d.targets()
 	d.events()
 	d.heading(2, "A suite")
-	d.paragraph("A *suite* is a named list of scenarios. lockcheck reads a file as a suite if the file has the field `scenarios`.")
-	err := d.fields("", root.Then)
-	return d.Bytes(), err
+	d.paragraph("lockcheck reads a file as a suite if the file has the field `scenarios`.")
+	if err := d.fields("", root.Then); err != nil {
+		return nil, err
+	}
+	d.faults()
+	d.moves()
+	d.traits()
+	d.figures()
+	d.notes()
+	return d.Bytes(), nil
 }
 
 // introductions has the paragraph above the table of each nested object, by the object's path.
 var introductions = map[string]string{
-	"steps": "Each step does one of four things: it makes a client perform an operation (`do`), injects a [fault](faults.md) (`fault`), ends a fault (`heal`), or waits (`await`). " +
-		"For example, `{client: A, do: acquire}` makes client A acquire the lock, and `{fault: pause, on: A}` freezes A. See also [Targets of a fault](#targets-of-a-fault).",
-	"moves.program": "In a [random program](stories.md#random-programs), each of the scenario's `clients` is a thread that makes random calls. That page lists the operations, the faults and the kinds of name.",
-	"moves.pause":   "The move `pause-thread` pauses one thread of the first client's process before one line of its library. [Races between threads](threads.md#a-pause) lists what the two threads can do.",
-	"moves": "A *story* is a test case that lockcheck generates, and a [move](moves.md) is one of its steps. Each entry of `moves` is one move, such as `{client: A, move: try}`. A move can have a fault at one of its [messages](messages.md), " +
-		"which are the requests and replies between the client and the servers. The fields `to`, `from`, `command` and `message` say which message gets the fault. " +
-		"For example, `{client: A, move: release, fault: latency, to: redis, command: DEL}` delays the `DEL` that A's release sends.",
-	"workload": "In a *workload*, each client repeatedly acquires the lock, holds it for a while, and releases it. " +
-		"For example, with `{clients: 5, work: 100ms, for: 5s}`, five clients compete for 5 s, and each holds the lock for about 100 ms at a time.",
-	"nemesis": "Each entry of `nemesis` injects one [fault](faults.md), either at a time (`at`) or at an [event](#events-that-begin-a-fault) (`when`). " +
-		"For example, `{fault: pause, on: holder, when: grant, for: 2 ttl}` freezes the first client that gets the lock, for two leases. See also [Targets of a fault](#targets-of-a-fault).",
-	"messages": "Each entry injects a fault at one [message](messages.md#faults-at-a-message), which is one request to a server or one reply. " +
-		"For example, `{fault: reset, client: A, do: release, from: redis, command: EVALSHA}` resets A's connection before Redis' reply to A's release arrives.",
-	"expect": "Each entry states results that `lockcheck verify` expects. An entry applies to every run, unless you restrict it. " +
-		"For example, `{traits: token, resources: fenced, properties: {fence: held}}` applies only if the lock has fencing tokens and the resource checks them. In those runs, the property `fence` must hold. " +
-		"[Verdicts](verdicts.md) explains the properties, verdicts and notes.",
-	"excuse": "An *excuse* keeps a violation from failing the test. For example, a frozen holder cannot learn that its lease has expired, whatever lock it uses. A scenario that freezes the holder can therefore excuse violations of `mutex` (mutual exclusion).",
+	"steps":         "Each step does one of four things: it makes a client perform an operation (`do`), injects a [fault](#faults) (`fault`), ends a fault (`heal`), or waits (`await`).",
+	"moves":         "Each entry is one [move](#moves). The fields `to`, `from`, `command` and `message` choose the message at which the move gets [a fault](stories.md#faults-inside-an-operation).",
+	"moves.program": "These fields describe a [random program](stories.md#random-programs).",
+	"moves.pause":   "These fields describe [the pause of one thread](stories.md#races-between-threads).",
+	"workload":      "In a *workload*, each client repeatedly acquires the lock, holds it for a while, and releases it.",
+	"nemesis":       "Each entry injects one [fault](#faults), either at a time (`at`) or at an [event](#events-that-begin-a-fault) (`when`).",
+	"messages":      "Each entry injects a fault [at one message](../writing-a-scenario.md#a-fault-inside-an-operation).",
+	"expect":        "Each entry states results that `lockcheck verify` expects. An entry applies to every run, unless you restrict it.",
+	"excuse":        "Each entry [excuses](properties.md#excuses) violations that even a correct lock shows in this scenario.",
 }
 
 // fields writes the table of an object's fields, then those of nested objects.
@@ -61,7 +58,7 @@ func (d *document) fields(path string, s *jsonschema.Schema) error {
 		if f == nil || f.Description == "" {
 			return fmt.Errorf("field %s%s has no description", path, name)
 		}
-		needed := "no"
+		needed := ""
 		if slices.Contains(s.Required, name) {
 			needed = "yes"
 		}
@@ -147,6 +144,7 @@ func words(enum []any) string {
 func (d *document) targets() {
 	d.heading(3, "Targets of a fault")
 	d.paragraph("The field `on` says what a fault hits. You can name a client such as `A`, a server such as `redis` or `etcd-2`, or the protected data store as `resource`. " +
+		"A single server is named after its software, and the servers of a cluster are numbered. " +
 		"You can also give a *role*, such as `leader`. When the fault begins, lockcheck looks up which clients or servers have that role.")
 	d.table([]string{"role", "what the fault hits"}, [][]string{
 		{"`holder`", "the client that holds the lock. Only entries of `nemesis` can use this role"},
