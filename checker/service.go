@@ -22,7 +22,7 @@ const failedRun = "failed run"
 // verdictWords has the titles of the violations of State and Liveness, and the reasons why they hold.
 type verdictWords struct{ damaged, stuck, failed, sound, live string }
 
-// serviceWords has the words by convention. docs/reference/services.md and docs/reference/workers.md define these verdicts.
+// serviceWords has the words by convention. docs/reference/services.md defines these verdicts.
 var serviceWords = map[string]verdictWords{
 	"service/1":   {"No serial run ends like this", "No later request succeeds", "A request fails beside another", "the responses and the data are those of a serial run", "a later request succeeded"},
 	"job/1":       {"No serial run ends like this", "No later run succeeds", "A run fails beside another", "the data is that of a serial run", "a later run succeeded"},

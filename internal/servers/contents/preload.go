@@ -75,7 +75,8 @@ func (l *ledger) resume(ctx context.Context) error {
 	return l.refresh(ctx, false)
 }
 
-// logState is a query for the results of inspectLog. The row without a relation is gone if a client has emptied our tables.
+// logState is a query for the results of inspectLog. The table base starts with a marker row, whose relation is NULL.
+// If the marker is missing, a client has emptied lockcheck's tables, and the log is incomplete.
 const logState = `SELECT count(*), EXISTS (SELECT 1 FROM lockcheck_log.base WHERE relation IS NULL) FROM lockcheck_log.log`
 
 const databaseIDs = `SELECT array_agg(oid ORDER BY oid)::text FROM pg_database`

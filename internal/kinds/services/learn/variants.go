@@ -228,7 +228,8 @@ func (s *Serials) OrderForNewCopies(story *servicelog.Log) []int {
 	return nil
 }
 
-// mayGainKeys reports whether story has expiring keys that serial lacks, and that new copies may still write.
+// mayGainKeys reports whether story has expiring keys that serial lacks, and whether a serial run on new copies
+// might write those keys too.
 func (s *Serials) mayGainKeys(serial servicelog.Serial, story []servicelog.Row) bool {
 	order := orderKey(serial.Order...)
 	mostRuns := 1

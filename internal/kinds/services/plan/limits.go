@@ -41,6 +41,7 @@ func serviceLimit(p *Plan, first Story) int {
 }
 
 // applicationLimit limits the themes that results cannot reduce. It ignores time, so that a busy machine gets the same plan.
+// A large request, which has more than learn.ManyCalls calls, gets only one story of most themes, because each takes seconds.
 func applicationLimit(p *Plan, first Story) int {
 	const (
 		mostWithWork = 40

@@ -1,7 +1,7 @@
 // Package normalize turns the changes that requests made to the data into rows that can be compared. It learns from
 // serial runs which values are generated, and which differences do no harm.
 // No rule depends on how the user names a table or a column.
-// docs/reference/compare.md states the rules.
+// docs/reference/services.md states the rules, under "What is compared".
 package normalize
 
 import (

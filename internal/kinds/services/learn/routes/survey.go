@@ -111,7 +111,8 @@ func (s *survey) findLateWork(o *Operation, waitFor func(suspect) time.Duration)
 // shortWait returns the suspect's delay in the recording, with a margin of 50%.
 func (s *survey) shortWait(earlier suspect) time.Duration { return min(s.linger, earlier.delay*3/2) }
 
-// longWait allows the whole of linger for a suspect that has changed nothing so far, because all its work may be late.
+// longWait is like shortWait, but returns s.linger if the suspect's replay has changed no data so far.
+// Such a suspect may do all of its work late.
 func (s *survey) longWait(earlier suspect) time.Duration {
 	if len(s.replays[earlier.operation].Changes) == 0 {
 		return s.linger

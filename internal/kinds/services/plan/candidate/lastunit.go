@@ -28,6 +28,7 @@ const (
 
 // Add takes the next repeat, with only its own calls and changes. failed says whether its answer was a failure.
 func (s *LastUnitSearch) Add(run learn.Run, failed bool) Progress {
+	// Many requests use nothing up, so the search must give up. docs/limits.md tells users to keep their stocks below these limits.
 	const (
 		fewestRepeats = 5
 		mostRepeats   = 250
