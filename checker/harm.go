@@ -10,7 +10,7 @@ import (
 )
 
 // Harm identifies a finding in a service, a job, a worker or a scheduler. It depends on no times and no values.
-// docs/reference/harm.md has the rules.
+// docs/reference/causes.md has the rules.
 type Harm struct {
 	Kind     string   `json:"kind" jsonschema:"damage, stuck, answers, error or half-done"`
 	Cause    string   `json:"cause" jsonschema:"what the harm takes, such as: without faults, under kill, outlived lease"`

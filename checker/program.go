@@ -9,7 +9,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 )
 
-// programConvention marks the verdicts on a whole program. docs/reference/programs.md defines them.
+// programConvention marks the verdicts on a whole program. docs/reference/configuration.md defines them.
 const programConvention = "program/1"
 
 // Causes of a program's violations without a fault. With one, the cause is causeUnder(kind).

@@ -14,7 +14,7 @@ import (
 type Defect []*Run
 
 // Defects groups the violations of programs that are judged by their data, and leaves out all other runs. Wrong data
-// without a fault comes first, and mere errors come last. docs/reference/harm.md has the rules.
+// without a fault comes first, and mere errors come last. [clues.linkedTo] has the rules.
 func Defects(runs []*Run) (all []Defect) {
 	var left []clues
 	for _, r := range runs {

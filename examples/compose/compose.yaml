@@ -1,4 +1,4 @@
-# An ordinary compose file, with nothing in it for lockcheck: see docs/reference/compose.md.
+# An ordinary compose file, with nothing in it for lockcheck: see docs/reference/configuration.md.
 # REPAIRED=1 repairs the wallet and the worker, and variants.go has the values of VARIANT. scripts/docker-images sets the other variables.
 name: wallet-example
 

@@ -4,7 +4,7 @@
 // by package rows, whose rows become events (columns.go, meaning.go, event.go). message.go finds the
 // fields of a row that tells its event in words. The events get one clock (clock.go, calendar.go)
 // and one order (order.go). calls.go and holds.go add what their lines leave out, and write.go
-// writes them as a history. docs/reference/logs.md has the rules.
+// writes them as a history. docs/logs.md has the rules.
 package logs
 
 import (

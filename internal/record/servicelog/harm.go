@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Kinds of harm. docs/reference/harm.md defines them.
+// Kinds of harm. docs/reference/causes.md defines them.
 const (
 	Damage       = "damage"
 	Stuck        = "stuck"

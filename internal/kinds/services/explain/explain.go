@@ -125,6 +125,7 @@ func (e *Explainer) rememberSerialRun(failed plan.Story) {
 }
 
 // FindWindow fills in the tables and the window of f.Log.Inquiry. The other steps of an explanation need them.
+// Each damaged table may have its own window. FindWindow names the first one that no earlier finding covers as the lead.
 func (e *Explainer) FindWindow(ctx context.Context, f Finding, prober Prober) {
 	f.Log.Tables = e.plan.Tables.Only(f.Log.Calls.Objects())
 	if len(f.Harm.Data) > 0 {
