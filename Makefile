@@ -109,7 +109,7 @@ modules: ## build and test the nested Go modules
 	cd clients/go && $(GOTEST) $(TESTFLAGS) ./...
 	cd clients/kubernetes && $(GO) build -o /dev/null ./... # it has no tests of its own: backends/conformance tests it
 
-compat: api-diff compat-runs ## check that programs and files of the releases still work: see docs/compatibility.md
+compat: api-diff compat-runs ## check that programs and files of the releases still work: see CHANGELOG.md
 
 api-diff:
 	scripts/api-diff $(APIFLAGS)
@@ -137,7 +137,7 @@ gate-locks gate-programs gate-scripts gate-containers gate-rest recordings: buil
 bin/templates:
 	mkdir -p $@
 
-# docs/testing.md lists the GATEFLAGS.
+# lab/gate/gate_test.go declares the GATEFLAGS.
 gate-locks:
 	$(GATETEST) -parallel 3 ./lab/gate $(GATEFLAGS)
 
@@ -153,7 +153,7 @@ gate-containers:
 gate-rest:
 	$(GATETEST) -skip '$(PROGRAMS)|$(SCRIPTS)|$(CONTAINERS)' $$($(GO) list $(SLOWEST) ./... | grep -v /lab/gate)
 
-claims: build kube-apiserver ## run the scenario of each common claim about locks: see docs/claims.md
+claims: build kube-apiserver ## run the scenario of each common claim about locks: see docs/track-record.md
 	$(BIN) verify claims --out $${TMPDIR:-/tmp}/lockcheck-claims
 
 SUBJECTS ?= .
@@ -209,7 +209,7 @@ vuln: ## look for known vulnerabilities, if the database at GOVULNDB can be reac
 		echo "did not look for vulnerabilities: $$why"; \
 	fi
 
-bench: build examples/workers/node_modules ## measure checkers, readers, simulations, proxies and the gate: see docs/performance.md (LARGE=1: also check 10^7 operations)
+bench: build examples/workers/node_modules ## measure checkers, readers, simulations, proxies and the gate: see docs/track-record.md (LARGE=1: also check 10^7 operations)
 	$(GO) test ./checker -run '^$$' -bench 'Check|Porcupine' -benchtime 1x -timeout 0 $(if $(LARGE),-args -large)
 	$(GO) test ./history -run '^$$' -bench Decode
 	$(GO) test ./internal/logs -run '^$$' -bench . -benchtime 3x
@@ -223,11 +223,11 @@ bench: build examples/workers/node_modules ## measure checkers, readers, simulat
 	scripts/bench-frontrun $(BIN)
 	@$(WITH_ENGINE) $(GO) test ./cmd/lockcheck -run '^$$' -bench Compose -benchtime 3x -timeout 0
 
-bench-locks: build ## measure what locks cost, for the table in docs/choose.md
+bench-locks: build ## measure what locks cost, for the table in docs/track-record.md
 	$(BIN) bench --format markdown
 
 MATRIX ?= $${TMPDIR:-/tmp}/lockcheck-matrix
-matrix: build kube-apiserver ## test each lock under faults, for docs/matrix.md and docs/choose.md
+matrix: build kube-apiserver ## test each lock under faults, for docs/choose.md
 	@scripts/install-servers mariadb zookeeper
 	rm -rf $(MATRIX)
 	$(BIN) matrix --full --seed 1 --out $(MATRIX)/locks
@@ -235,7 +235,7 @@ matrix: build kube-apiserver ## test each lock under faults, for docs/matrix.md 
 	$(GO) run ./lab/matrix/cmd $(MATRIX)/locks 'Redis with a token from INCR='$(MATRIX)/token
 
 LIBRARIES ?=
-libraries: build kube-apiserver ## test each library under four faults, for docs/choose.md and the README (LIBRARIES="kazoo redisson": only these)
+libraries: build kube-apiserver ## test each library under four faults, for docs/choose.md (LIBRARIES="kazoo redisson": only these)
 	@scripts/install-servers zookeeper
 	$(GO) run ./lab/libraries/cmd -lockcheck $(BIN) $(LIBRARIES)
 

@@ -1,4 +1,4 @@
-// Package internal_test checks what docs/architecture.md says about the packages.
+// Package internal_test checks what docs/contributing.md says about the packages.
 package internal_test
 
 import (
@@ -47,7 +47,7 @@ func TestGeneralCodeImportsNoKind(t *testing.T) {
 		t.Fatal("the folders kinds and explore are missing")
 	}
 	for path, p := range all {
-		if strings.HasPrefix(path+"/", "kinds/") || path == "present/manual" { // the reference lists the moves
+		if strings.HasPrefix(path+"/", "kinds/") {
 			continue
 		}
 		for _, imported := range p.Imports {

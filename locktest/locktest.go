@@ -28,6 +28,14 @@
 // with the reason. Set LOCKCHECK_REQUIRE=1 to make it fail instead. Results from
 // the cache of go test prove nothing new, so use -count=1.
 //
+// # Libraries
+//
+// Only tests that import package etcdtest compile etcd. A scenario can run one of lockcheck's own
+// clients beside yours, as with "as: {B: redis}". Run builds that client with the go command. If you
+// vendor lockcheck, import its package backends/redis, backends/redlock or backends/partitioned instead.
+//
+// go-redis logs the connections that faults break. Its logging.Disable silences that for the whole test binary.
+//
 // # Environment
 //
 //	LOCKCHECK_REQUIRE=1  tests that would be skipped fail

@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// userModule is the go.mod of a user who follows docs/go-test.md.
+// userModule is the go.mod of a user who follows docs/tutorial.md.
 const userModule = `module example.com/user
 
 go 1.27.0

@@ -22,7 +22,8 @@ const defaultBudget = 5 * time.Second
 
 // Simulate is like Run, but in virtual time: a run takes milliseconds, whatever the lease.
 // It needs no server, no process and no privileges. By default it generates the same stories
-// as Run, except those with wrong clocks. It runs a named scenario once as it is, and then
+// as Run, except those with wrong clocks. No client starts while its servers are down, because a
+// failed constructor may leave goroutines behind. It runs a named scenario once as it is, and then
 // with one more fault, at each message between a client and a server in turn.
 //
 // Servers and clients are goroutines in a bubble of package testing/synctest. So the lock

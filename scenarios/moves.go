@@ -10,7 +10,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/sys/registry"
 )
 
-// Move is one thing that a client or the nemesis does in a story. docs/reference/moves.md lists
+// Move is one thing that a client or the nemesis does in a story. `lockcheck list moves` lists
 // the moves. lockcheck adds a probe after each move, and the same ending to each story.
 type Move struct {
 	Name   string

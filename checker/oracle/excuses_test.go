@@ -262,7 +262,7 @@ func TestEachExcuseCoversItsCaseAndHidesNoBrokenLock(t *testing.T) {
 }
 
 func TestTheManualHasTheTableOfExcuses(t *testing.T) {
-	const file = "../../docs/reference/pass-or-fail.md"
+	const file = "../../docs/reference/properties.md"
 	const begin, end = "<!-- `go test ./checker/oracle -run Manual -update` writes this table. -->\n\n", "\n<!-- End of the table. -->"
 	table := "| excuse | rules | what earns it | whom it covers | for how long | what it must not hide |\n|---|---|---|---|---|---|\n"
 	for _, row := range excuse.Table {

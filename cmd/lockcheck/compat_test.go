@@ -21,7 +21,7 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// These tests check the promises of docs/compatibility.md. Each release has a folder compat/testdata/COMMIT:
+// These tests check the promises of CHANGELOG.md. Each release has a folder compat/testdata/COMMIT:
 //
 //	api-exceptions.txt     apidiff and scripts/exposed find no other incompatible change. An exposed internal
 //	                       type may move to another internal package, but must keep its members.

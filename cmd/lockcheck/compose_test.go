@@ -286,7 +286,7 @@ func TestComposeErrorsShowTheLog(t *testing.T) {
 		"missing image":     {app: "image: " + registry.Listener.Addr().String() + "/shop", want: `the image \S+/shop of the service app is missing .* From compose.log: .*not found`},
 		"failed build":      {app: "build: .", want: `the image of the service app cannot be built: .* From compose.log: .*lost.jar.* The whole log is in \S+compose.log`},
 		"unhealthy service": {app: app + ", depends_on: {other: {condition: service_healthy}}", other: app + sick, want: `the service other is not healthy \(its check says: no index\).* warming up`},
-		"unhealthy replica":    {app: app + sick, want: `replica A of the service app is not healthy \(its check says: no index\).* warming up`},
+		"unhealthy replica": {app: app + sick, want: `replica A of the service app is not healthy \(its check says: no index\).* warming up`},
 		"failed migration": {
 			app: app + ", depends_on: {other: {condition: service_completed_successfully}}", other: image + ", command: sh -c 'echo no such table; exit 3'",
 			want: `the service other has ended with status 3.* From \S+service-other.log: 1 \| no such table`,

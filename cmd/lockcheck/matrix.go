@@ -40,7 +40,7 @@ func (a *app) matrixCommand() *cobra.Command {
 		Short: "Measure and compare what each lock is good for",
 		Long: `Run each lock under each kind of fault, and compare the results in one table. The last
 column gives a verdict: what you can safely use the lock for. The rules for verdicts are in
-https://github.com/lockcheck/lockcheck/blob/main/docs/matrix.md.
+https://github.com/lockcheck/lockcheck/blob/main/docs/choose.md#how-a-lock-gets-its-verdict.
 lockcheck also writes the table to the folder --out, as matrix.html, matrix.md and
 matrix.json, with links to the runs.
 

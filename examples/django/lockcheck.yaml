@@ -8,7 +8,7 @@ backend: redis
 data: postgres
 # Prepares the database, before the two replicas of the application start.
 setup: python3 -m lockcheck_django manage.py migrate --run-syncdb --verbosity 0
-# One copy of the application.
+# One replica of the application.
 program: [python3, -m, lockcheck_django, "manage.py", runserver, --noreload, "127.0.0.1:{port1}"]
 # The Celery worker. lockcheck also races its tasks against requests.
 beside:

@@ -6,7 +6,7 @@ backend: redis
 data: postgres
 # This creates the tables, before the replicas start.
 setup: npx --no-install node-pg-migrate up
-# One copy of the server. Node runs without npm and without a file watcher, so that signals reach it.
+# One replica of the server. Node runs without npm and without a file watcher, so that signals reach it.
 program: ["node", "src/server.js"]
 # The test files share one database, so they run one at a time.
 tests: PORT={base.port} NODE_OPTIONS="$NODE_OPTIONS --experimental-vm-modules" npx --no-install jest --runInBand --forceExit --coverage=false --testTimeout=30000

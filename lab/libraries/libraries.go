@@ -1,5 +1,5 @@
 // Package libraries measures what four faults do to each lock of the catalogue. The results are in
-// docs/libraries.json, and tables of them are in docs/choose.md and the README. It also plays the
+// docs/libraries.json, and a table of them is in docs/choose.md. It also plays the
 // whole suite ci on those locks, and compares the verdicts with the expected ones.
 package libraries
 

@@ -28,9 +28,6 @@ func must(t *testing.T, err error) {
 func TestThePagesShowTheResults(t *testing.T) {
 	rows, err := Read(root)
 	must(t, err)
-	if len(pick(rows, featured)) != len(featured) {
-		t.Fatalf("the README needs the rows %v", featured)
-	}
 	if *update {
 		must(t, Publish(root, rows[0]))
 	}

@@ -19,14 +19,12 @@ import (
 const (
 	schema      = "lockcheck-libraries/v1"
 	resultsFile = "docs/libraries.json"
+	pageFile    = "docs/choose.md"
 
 	// These lines enclose the generated part of a page.
 	beginMark = "<!-- `make libraries` writes this table. -->\n"
 	endMark   = "<!-- End of the table. -->\n"
 )
-
-// featured names the locks that the README shows.
-var featured = []string{"curator", "etcd", "redis-py", "redisson", "shedlock-redis"}
 
 type record struct {
 	Schema string `json:"schema"`
@@ -87,24 +85,19 @@ func render(root string, rows []Row) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	files := map[string]string{resultsFile: string(data) + "\n"}
-	tables := map[string]string{
-		"README.md":      table(pick(rows, featured)),
-		"docs/choose.md": table(rows) + commands(rows),
+	page, err := os.ReadFile(filepath.Join(root, pageFile))
+	if err != nil {
+		return nil, err
 	}
-	for name, generated := range tables {
-		page, err := os.ReadFile(filepath.Join(root, name))
-		if err != nil {
-			return nil, err
-		}
-		before, rest, _ := strings.Cut(string(page), beginMark)
-		_, after, found := strings.Cut(rest, endMark)
-		if !found {
-			return nil, fmt.Errorf("%s needs the lines %q and %q", name, beginMark, endMark)
-		}
-		files[name] = before + beginMark + "\n" + generated + "\n" + endMark + after
+	before, rest, _ := strings.Cut(string(page), beginMark)
+	_, after, found := strings.Cut(rest, endMark)
+	if !found {
+		return nil, fmt.Errorf("%s needs the lines %q and %q", pageFile, beginMark, endMark)
 	}
-	return files, nil
+	return map[string]string{
+		resultsFile: string(data) + "\n",
+		pageFile:    before + beginMark + "\n" + table(rows) + "\n" + endMark + after,
+	}, nil
 }
 
 var signs = map[matrix.Sense]string{matrix.Good: "✓ ", matrix.Bad: "✕ "}
@@ -131,21 +124,4 @@ func (r Row) leaseWords() string {
 		lease = "none"
 	}
 	return fmt.Sprintf("%s, run at %s", lease, seconds(time.Duration(r.TTL)*time.Millisecond))
-}
-
-func commands(rows []Row) string {
-	var b strings.Builder
-	b.WriteString("\n<details><summary>The command of each cell</summary>\n\n")
-	b.WriteString("| pause | partition | lost response | failover |\n|---|---|---|---|\n")
-	for _, r := range rows {
-		for _, c := range r.Cells() {
-			b.WriteString("| ")
-			if c.Command != "" {
-				fmt.Fprintf(&b, "`%s` ", c.Command)
-			}
-		}
-		b.WriteString("|\n")
-	}
-	b.WriteString("\n</details>\n")
-	return b.String()
 }

@@ -22,12 +22,11 @@ var advice = []struct {
 	{timing, []Question{LateWrite, GrantedEarly}, "clocks-jump"}, // only questions about clocks, because the first column covers pauses
 }
 
-// adviceLine matches a line of docs/choose.md whose first cell links to a lock's line in
-// docs/matrix.md.
-var adviceLine = regexp.MustCompile(`(?m)^(\| [^|]*\(matrix\.md#([^)]*)\)[^|]*\|).*$`)
+// adviceLine matches a line of docs/choose.md whose first cell begins with the anchor of a row of the matrix.
+var adviceLine = regexp.MustCompile(`(?m)^(\| <a name="([^"]*)"></a>[^|]*\|).*$`)
 
 // Advise fills in the tables of docs/choose.md. The page has the first cell of each line,
-// which links to a row of the matrix. Advise writes the other cells. It also returns the
+// which names a row of the matrix. Advise writes the other cells. It also returns the
 // run for each picture on the page, by the picture's address.
 func (t *Table) Advise(page string) (filled string, pictures map[string]Run, err error) {
 	all, err := loadScenarios()
@@ -39,7 +38,7 @@ func (t *Table) Advise(page string) (filled string, pictures map[string]Run, err
 		m := adviceLine.FindStringSubmatch(line)
 		i := slices.IndexFunc(t.Rows, func(r *Row) bool { return anchor(r.Name) == m[2] })
 		if i < 0 {
-			err = fmt.Errorf("the table has no row for matrix.md#%s", m[2])
+			err = fmt.Errorf("the table has no row for the anchor %s", m[2])
 			return line
 		}
 		r := t.Rows[i]
@@ -92,7 +91,7 @@ func (r *Row) onlyRestarted(all map[string]*scenarios.Scenario) bool {
 	})
 }
 
-// anchor returns the address of a lock's line in docs/matrix.md.
+// anchor returns the address of a lock's line in a page.
 func anchor(name string) string {
 	return strings.ReplaceAll(regexp.MustCompile(`[^a-z0-9 _-]`).ReplaceAllString(strings.ToLower(name), ""), " ", "-")
 }

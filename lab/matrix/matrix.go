@@ -3,7 +3,7 @@
 // package determines the runs that a table needs, records their results, judges the
 // rows, and writes the table for people and programs.
 //
-// docs/matrix.md is the manual and contains the rule in words.
+// docs/choose.md has the rule in words.
 package matrix
 
 import (

@@ -19,7 +19,7 @@ var DefaultRows = []string{
 }
 
 // FullRows names the backends of a full table if the user chooses none. They are the rows of
-// docs/matrix.md.
+// docs/choose.md.
 var FullRows = slices.Concat(DefaultRows, []string{
 	"redis-aof-everysec", "redis-aof-always", "redis-cluster", "nats", "nats-default", "zookeeper", "kubernetes",
 	"postgres-async-commit-lease", "postgres-synchronous-lease", "mariadb-session", "mariadb-lease",

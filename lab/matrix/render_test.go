@@ -157,13 +157,11 @@ func TestDocumentation(t *testing.T) {
 	if open := table.Undecided(); len(open) > 0 {
 		t.Errorf("not shown in docs/matrix.json: %v", open)
 	}
-	for file, write := range map[string]func(io.Writer) error{"matrix.json": table.JSON, "matrix.md": table.Markdown} {
-		var b bytes.Buffer
-		if err := write(&b); err != nil {
-			t.Fatal(err)
-		}
-		golden(t, filepath.Join(docs, file), b.Bytes())
+	var data bytes.Buffer
+	if err := table.JSON(&data); err != nil {
+		t.Fatal(err)
 	}
+	golden(t, filepath.Join(docs, "matrix.json"), data.Bytes())
 
 	page, err := os.ReadFile(filepath.Join(docs, "choose.md"))
 	if err != nil {

@@ -76,16 +76,17 @@ func JSON(results []Result) ([]byte, error) {
 //go:embed page.tmpl
 var page string
 
-// The titles of the page's tables say how close a reproduction is to its report.
+// closeness says how close a reproduction is to its report.
+type closeness int
+
 const (
-	sameSoftware  = "The software that the report is about"
-	otherSoftware = "Other real software that fails in the same way"
-	imitation     = "Our imitation of the flaw"
+	sameSoftware closeness = iota
+	otherSoftware
+	imitation
 )
 
-// closeness returns the title of the table that lists the result. The subject is the software
-// of the report if its description names the report's repository.
-func (r Result) closeness() string {
+// closeness takes the subject for the software of the report if its description names the report's repository.
+func (r Result) closeness() closeness {
 	repository, _, _ := strings.Cut(path.Base(r.Report), "#")
 	switch {
 	case strings.HasPrefix(r.Subject.Client, "lockcheck mutant "):
@@ -98,21 +99,16 @@ func (r Result) closeness() string {
 
 // Markdown returns the page for people.
 func Markdown(results []Result) []byte {
+	count := map[closeness]int{}
+	for _, r := range results {
+		count[r.closeness()]++
+	}
 	var b strings.Builder
 	b.WriteString(summary(results))
-	for _, title := range []string{sameSoftware, otherSoftware, imitation} {
-		rows := slices.DeleteFunc(slices.Clone(results), func(r Result) bool { return r.closeness() != title })
-		if len(rows) == 0 {
-			continue
-		}
-		fmt.Fprintf(&b, "\n### %s: %d\n\n| report | what goes wrong | scenario | what runs | control |\n|---|---|---|---|---|\n", title, len(rows))
-		for _, r := range rows {
-			fmt.Fprintf(&b, "| [%s](%s) | %s | [`%s`](../scenarios/bugs/%s.yaml) | %s | %s |\n",
-				r.Report, r.URL, r.Wrong, r.Scenario, r.Scenario, r.Subject.brief(), r.Control.brief())
-		}
-	}
+	fmt.Fprintf(&b, "Of the scenarios, %d run the software that the report is about, %d run other real software that fails in the same way, and %d run our imitation of the flaw.\n",
+		count[sameSoftware], count[otherSoftware], count[imitation])
 	if all := differences(results); all != "" {
-		b.WriteString("\n### Runs with another result\n\n" + all)
+		b.WriteString("\nThese runs had another result:\n\n" + all)
 	}
 	return []byte(strings.NewReplacer("{{reports}}", b.String(), "{{releases}}", releases(results)).Replace(page))
 }
@@ -123,7 +119,7 @@ func releases(results []Result) string {
 	b.WriteString("| report | release | result | note |\n|---|---|---|---|\n")
 	for _, r := range results {
 		if o := r.Release; o != nil {
-			fmt.Fprintf(&b, "| %s | `%s` | %s | %s |\n", r.Report, o.Library, o.Words(), o.Note)
+			fmt.Fprintf(&b, "| [%s](%s) | `%s` | %s | %s |\n", r.Report, r.URL, o.Library, o.Words(), o.Note)
 		}
 	}
 	return b.String()
@@ -145,11 +141,6 @@ func summary(results []Result) string {
 	}
 	return fmt.Sprintf("Of %d reports, %d were reproduced in every run, and %d controls were clean in every run. Each ran at least %d times.\n",
 		len(results), reproduced, clean, fewest)
-}
-
-// brief describes what was run. A mutant or its correct twin needs only its name.
-func (o Outcome) brief() string {
-	return strings.TrimPrefix(strings.TrimPrefix(o.What, "mutant "), "correct twin ")
 }
 
 func differences(results []Result) string {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -167,26 +166,6 @@ func TestThePageIsCurrent(t *testing.T) {
 	}
 }
 
-// The README repeats how many reports run real software, and how many our imitation.
-func TestTheReadmeCountsAsThePageDoes(t *testing.T) {
-	results, err := trackrecord.Read("../../docs/track-record.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var counts []any
-	for _, m := range regexp.MustCompile(`(?m)^### .*: (\d+)$`).FindAllSubmatch(trackrecord.Markdown(results), -1) {
-		counts = append(counts, m[1])
-	}
-	want := fmt.Sprintf("%s run the software that the report is about, %s run other real software, and %s run our imitation", counts...)
-	readme, err := os.ReadFile("../../README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !strings.Contains(strings.Join(strings.Fields(string(readme)), " "), want) {
-		t.Errorf("README.md does not say %q", want)
-	}
-}
-
 // Tests some reports for real; `make track-record` runs each of them ten times.
 func TestReportsAreReproduced(t *testing.T) {
 	serverstest.Gate(t)
@@ -239,7 +218,7 @@ func TestWhatCannotBeRunIsAnError(t *testing.T) {
 	}
 }
 
-// Each release must have a published result, and the README must count them. This test installs nothing.
+// Each release must have a published result. This test installs nothing.
 func TestTheReleasesAreCurrent(t *testing.T) {
 	results, err := trackrecord.Read("../../docs/track-record.json")
 	if err != nil {
@@ -249,7 +228,6 @@ func TestTheReleasesAreCurrent(t *testing.T) {
 	for _, r := range results {
 		published[r.Scenario] = r.Release
 	}
-	releases, flawed := 0, 0
 	for _, r := range trackrecord.Reports() {
 		if r.Release == nil {
 			continue
@@ -262,17 +240,5 @@ func TestTheReleasesAreCurrent(t *testing.T) {
 		if !isCurrent {
 			t.Fatalf("%v has no current result: run make track-record REPORTS=%s", r.Release.Lock, r.Scenario)
 		}
-		releases++
-		if o.Shown > 0 {
-			flawed++
-		}
-	}
-	readme, err := os.ReadFile("../../README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := fmt.Sprintf("For %d of the imitations, we also ran a real release of the library, and %d of those releases showed the flaw.", releases, flawed)
-	if !strings.Contains(string(readme), want) {
-		t.Errorf("README.md does not say %q", want)
 	}
 }

@@ -75,7 +75,7 @@ func TestFlagsChooseRoles(t *testing.T) {
 		`worker stops`:                      func(c *program.Config) { c.Without = []string{"worker"} },
 		`--without: db has another role`:    func(c *program.Config) { c.Without = []string{"db"} },
 		`--without: .*"workr".*worker`:      func(c *program.Config) { c.Without = []string{"workr"} },
-		`what should the replicas do`:         func(c *program.Config) { c.Requests = nil },
+		`what should the replicas do`:       func(c *program.Config) { c.Requests = nil },
 		`--service: .*"wep".*web`:           func(c *program.Config) { c.Subject = "wep" },
 		`--service: db has another role`:    func(c *program.Config) { c.Subject = "db" },
 		`--backend: the servers come from`:  func(c *program.Config) { c.Backend = "redis" },

@@ -40,12 +40,12 @@ func TestWhenTheStoriesOfAProgramProveTooLittle(t *testing.T) {
 		takeover time.Duration // in seconds
 		stories  []played
 	}{
-		"":                                  {nil, 1, []played{calm, calm, killed}},
-		"no fault can hit this program":     {nil, 1, []played{calm, calm}},
-		"faults proved anything: cut":       {nil, 1, []played{calm, killed, missed}},
-		"no story tested a property of":     {[]string{checker.State}, 1, []played{calm, killed}},
+		"":                                    {nil, 1, []played{calm, calm, killed}},
+		"no fault can hit this program":       {nil, 1, []played{calm, calm}},
+		"faults proved anything: cut":         {nil, 1, []played{calm, killed, missed}},
+		"no story tested a property of":       {[]string{checker.State}, 1, []played{calm, killed}},
 		"nothing shows what the replicas did": {nil, 1, []played{{"", explore.Passed, ended(checker.Liveness, "")}}},
-		"after a kill took 30.0 s":          {nil, 30, []played{calm, killed}},
+		"after a kill took 30.0 s":            {nil, 30, []played{calm, killed}},
 	} {
 		all, total := newTally(), &explore.Total{}
 		all.takeovers[worklog.FaultWord(worklog.Kill)] = []time.Duration{c.takeover * time.Second}

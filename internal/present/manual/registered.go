@@ -8,7 +8,6 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -46,21 +45,6 @@ func (d *document) faults() {
 		}
 		d.table([]string{"parameter", "meaning"}, rows)
 	}
-}
-
-// moves writes the section on the moves of stories.
-func (d *document) moves() {
-	d.heading(2, "Moves")
-	d.paragraph("The clients of a story compete for one lock, *the story's lock*. " +
-		"lockcheck skips a move if your lock lacks the [capability](../client-protocol.md#capabilities) that the move needs.")
-	var rows [][]string
-	for _, m := range moves.List() {
-		if m.Client {
-			m.Summary = "a client " + m.Summary
-		}
-		rows = append(rows, []string{code(m.Name), m.Summary, code(m.Needs)})
-	}
-	d.table([]string{"move", "what happens", "needs"}, rows)
 }
 
 // traits writes the section on the traits of backends.

@@ -15,7 +15,7 @@ import (
 func scenario() ([]byte, error) {
 	root := scenarios.Tree(checker.PropertyNames())
 	d := newDocument("Scenario files",
-		"This page lists the fields of scenario files and story files, and the [faults](#faults), [moves](#moves), [traits](#traits), [figures](#figures) and [notes](#codes-of-notes) that they name. "+
+		"This page lists the fields of scenario files and story files, and the [faults](#faults), [traits](#traits), [figures](#figures) and [notes](#codes-of-notes) that they name. "+
 			"[Write a scenario](../writing-a-scenario.md) has examples. `lockcheck schema` prints the fields as a JSON Schema for your editor.",
 		"A *duration* is either a time, such as `200ms`, or a multiple of the lease, such as `1.2 ttl`.")
 	d.heading(2, "A scenario")
@@ -30,7 +30,6 @@ func scenario() ([]byte, error) {
 		return nil, err
 	}
 	d.faults()
-	d.moves()
 	d.traits()
 	d.figures()
 	d.notes()
@@ -40,7 +39,7 @@ func scenario() ([]byte, error) {
 // introductions has the paragraph above the table of each nested object, by the object's path.
 var introductions = map[string]string{
 	"steps":         "Each step does one of four things: it makes a client perform an operation (`do`), injects a [fault](#faults) (`fault`), ends a fault (`heal`), or waits (`await`).",
-	"moves":         "Each entry is one [move](#moves). The fields `to`, `from`, `command` and `message` choose the message at which the move gets [a fault](stories.md#faults-inside-an-operation).",
+	"moves":         "Each entry is one of the moves that `lockcheck list moves` explains. The fields `to`, `from`, `command` and `message` choose the message at which the move gets [a fault](stories.md#faults-inside-an-operation).",
 	"moves.program": "These fields describe a [random program](stories.md#random-programs).",
 	"moves.pause":   "These fields describe [the pause of one thread](stories.md#races-between-threads).",
 	"workload":      "In a *workload*, each client repeatedly acquires the lock, holds it for a while, and releases it.",

@@ -32,7 +32,7 @@ func Write(path string, text []byte) error {
 func Read(path string) ([]byte, error) {
 	packed, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("%w: docs/testing.md says how to record it", err)
+		return nil, fmt.Errorf("%w: docs/contributing.md says how to record it", err)
 	}
 	r, err := gzip.NewReader(bytes.NewReader(packed))
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// This file decides in which tier a test runs. docs/testing.md describes the tiers.
+// This file decides in which tier a test runs. docs/contributing.md describes the tiers.
 
 // WantsLong reports whether LOCKCHECK_LONG_TESTS is set, as it is in CI, or the gate is running.
 func WantsLong() bool { return os.Getenv("LOCKCHECK_LONG_TESTS") != "" || WantsGate() }

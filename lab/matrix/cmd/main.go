@@ -55,11 +55,8 @@ func document(docs string, folders []string) error {
 		}
 		all.Rows = append(all.Rows, t.Rows...)
 	}
-	var data, results bytes.Buffer
+	var data bytes.Buffer
 	if err := all.JSON(&data); err != nil {
-		return err
-	}
-	if err := all.Markdown(&results); err != nil {
 		return err
 	}
 	page, err := os.ReadFile(filepath.Join(docs, "choose.md"))
@@ -70,7 +67,7 @@ func document(docs string, folders []string) error {
 	if err != nil {
 		return err
 	}
-	files := map[string][]byte{"matrix.json": data.Bytes(), "matrix.md": results.Bytes(), "choose.md": []byte(choose)}
+	files := map[string][]byte{"matrix.json": data.Bytes(), "choose.md": []byte(choose)}
 	for name, r := range pictures {
 		if files[name], err = draw(dirs[r.Dir]); err != nil {
 			return fmt.Errorf("%s: %w", name, err)

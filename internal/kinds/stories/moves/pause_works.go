@@ -63,6 +63,10 @@ var pausedWorks = []*work{
 	{name: "hand-over", rivals: []string{"wait", "acquire"}, needs: client.CanWait, waits: true, begin: (*race).handItOver},
 }
 
+// rivalWorks run while the subject is paused. A name that ends in -other uses a second lock, which a visit acquires and
+// releases. During a renewal, the subject itself releases. In release-resume-acquire, the pause ends after the release, and the
+// subject acquires again while the proxy holds the answer to its renewal. The renewal was held up before its first line.
+// The answer is that to an acquire of the second lock, which the proxy has held.
 var rivalWorks = []*work{
 	{name: "acquire", begin: (*race).acquireIt},
 	{name: "wait", begin: (*race).waitForIt},
