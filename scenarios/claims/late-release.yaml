@@ -2,7 +2,7 @@
 #
 # A program is told to end while it cannot run: a rollout stops the pods of a node that is
 # overloaded or migrates. It releases the lock as soon as it runs again, and another client
-# holds the lock by then. docs/findings.md tells what client-go does.
+# holds the lock by then. docs/findings.md tells which releases of client-go fail.
 name: late-release
 summary: A is paused, so its release arrives only after B has got the lock. B must keep the lock, so C must be refused
 why: |
@@ -33,7 +33,3 @@ expect:
   - traits: lease
     properties: {lease: held}
     why: the lock compares its holder with the client that releases it
-  - backends: kubernetes
-    properties: {lease: violated}
-    status: violation
-    why: client-go compares the client with the holder that it remembers

@@ -15,20 +15,6 @@ departures:
   - RenewDeadline and RetryPeriod scale with the lease, and the client has no rate limit.
   - The client speaks JSON.
 expected:
-  - property: lease
-    cause: granted twice
-    calls: [acquire, the background, no call]
-    may-occur: true
-    kind: defect
-    why: &releases With ReleaseOnCancel, a former leader decides from an outdated record that it still leads, and releases its successor's Lease.
-    source: tools/leaderelection/leaderelection.go, tryRelease
-  - property: release
-    cause: foreign release
-    calls: [release]
-    may-occur: true
-    kind: defect
-    why: *releases
-    source: tools/leaderelection/leaderelection.go, tryRelease
   - property: mutex
     cause: held on while cut off
     calls: [no call]
