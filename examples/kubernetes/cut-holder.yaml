@@ -2,7 +2,7 @@
 #   lockcheck verify cut-holder.yaml --backend redis --endpoints redis://redis:6379 --allow-remote \
 #     --client 'kubectl exec -i lock-{client} -- lockcheck agent ./my-lock'
 name: cut-holder-by-chaos-mesh
-summary: A is cut off from Redis while it holds the lock, until B holds it
+summary: A is partitioned from Redis while it holds the lock, until B holds it
 why: |
   A is cut off, but its own clock tells it when its lease ends.
 clients: [A, B]

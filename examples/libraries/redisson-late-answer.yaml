@@ -1,6 +1,6 @@
 # lockcheck run redisson-late-answer.yaml --library redisson@4.8.0
 name: redisson-late-answer
-summary: The late answer to a renewal cancels the renewals of the next hold
+summary: The late response to a renewal cancels the renewals of the next hold
 clients: [A, B, C, A2, A3]
 nodes: {A2: A, A3: A}
 ttl: 2s

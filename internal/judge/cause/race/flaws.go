@@ -71,9 +71,9 @@ var (
 var (
 	stateInProcess = &flaw{name: "State in each process", text: "a replica remembers its own requests, but not those of the other. Two replicas go wrong even without overlap.",
 		repair: "Keep that state in the database or in Redis, and check it in the statement or the transaction that writes.", ownEdges: true}
-	stateWithinCopy = &flaw{name: "State shared within a replica", text: "two requests in one process disturbed each other, and the same overlap on two replicas did no harm.",
+	stateWithinCopy = &flaw{name: "State shared within a copy", text: "two requests in one process disturbed each other, and the same overlap on two replicas did no harm.",
 		repair: "Look for a variable, a client or a transaction that all requests share, and give each request its own."}
-	lockWithinCopy = &flaw{name: "Lock shared within a replica", text: "{lock} did not keep apart two requests of one process.",
+	lockWithinCopy = &flaw{name: "Lock shared within a copy", text: "{lock} did not keep apart two requests of one process.",
 		repair: "Give each request its own connection, lock object and owner id. A lock of a session or an owner lets that session or owner in again."}
 	successWithoutWork = &flaw{name: "Success without the work", text: "{own} was refused the lock by {first}, and answered with success.",
 		repair: "Wait for the lock, or answer with 409. If the body says that the request was refused, name its text with --refused.", ownEdges: true}
@@ -88,7 +88,7 @@ var (
 		repair: "Send {first} and {second} in one transaction, and roll it back after that error.", ownEdges: true}
 	commitIgnored = &flaw{name: "Success after a rejected commit", text: "the server refused {own}'s {second}, so its {first} is gone, but {own} answered with success.",
 		repair: "Answer only when the commit has succeeded: wait for its result, and retry the whole transaction or fail if the server rejects it.", ownEdges: true}
-	timerInEachCopy = &flaw{name: "Timer in each replica", text: "A and B both sent {first}, and nothing kept the second from the tick.", repair: recordTick}
+	timerInEachCopy = &flaw{name: "Timer in each copy", text: "A and B both sent {first}, and nothing kept the second from the tick.", repair: recordTick}
 	lockForgetsTick = &flaw{name: "Lock forgets the tick", text: "{lock} keeps two replicas apart, but the later one gets it when it is free again, and repeats the tick.", repair: recordTick, ownEdges: true}
 	pooledSession   = &flaw{name: "Session lock behind a pooler", text: "{lock} belongs to a session of the server, which PgBouncer lends to another client after each transaction. " +
 		"That client has the lock too, and an unlock may go to another session.",

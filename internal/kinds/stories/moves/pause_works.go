@@ -63,10 +63,16 @@ var pausedWorks = []*work{
 	{name: "hand-over", rivals: []string{"wait", "acquire"}, needs: client.CanWait, waits: true, begin: (*race).handItOver},
 }
 
-// rivalWorks run while the subject is paused. A name that ends in -other uses a second lock, which a visit acquires and
-// releases. During a renewal, the subject itself releases. In release-resume-acquire, the pause ends after the release, and the
-// subject acquires again while the proxy holds the answer to its renewal. The renewal was held up before its first line.
-// The answer is that to an acquire of the second lock, which the proxy has held.
+// rivalWorks run while a thread of the subject is paused. Another thread of its process does each, except that
+// the subject itself releases during a renewal.
+//
+//	acquire, wait, release        uses the same lock
+//	acquire-other, release-other  uses a second lock
+//	visit-other                   acquires and releases a second lock
+//	release-acquire               releases the lock, and acquires it again
+//	release-resume-acquire        releases the lock, ends the pause, and acquires while the proxy holds the renewal's response
+//	renewal                       lets a renewal run, which was held up before its first line
+//	answer                        delivers the response to an acquire of a second lock, which the proxy has held
 var rivalWorks = []*work{
 	{name: "acquire", begin: (*race).acquireIt},
 	{name: "wait", begin: (*race).waitForIt},

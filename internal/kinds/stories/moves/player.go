@@ -88,7 +88,7 @@ type member struct {
 
 	experience string // see Endings
 	sees       string // the end of its experience
-	familiar   bool   // another story examines that experience
+	familiar   bool   // another story examines that experience, so this one skips the slow checks of renewals
 }
 
 // Play plays a scenario with moves, and records its [Trace]. It injects only the faults that the
