@@ -35,8 +35,8 @@ func commands(root *cobra.Command, flags Flags) []byte {
 			"The guide to CI lists the [exit statuses](../ci.md#exit-status).")
 	var all []*cobra.Command
 	var links []string
-	for _, c := range root.Commands() {
-		if c.IsAvailableCommand() {
+	for _, c := range visibleCommands(root) {
+		if c.Parent() == root {
 			all = append(all, c)
 			links = append(links, commandLink(c))
 		}
