@@ -117,6 +117,8 @@ func TestScripts(t *testing.T) {
 				return isLive(), nil
 			case "gate":
 				return serverstest.WantsGate(), nil
+			case "python-hooks":
+				return exec.Command("python3", "-c", "from sys import monitoring").Run() == nil, nil
 			case "root":
 				return os.Geteuid() == 0, nil
 			}

@@ -129,7 +129,9 @@ func TestAThreadOfEachJVMIsPaused(t *testing.T) {
 }
 
 func TestAThreadOfPythonIsPaused(t *testing.T) {
-	need(t, "python3")
+	if exec.Command("python3", "-c", "from sys import monitoring").Run() != nil {
+		t.Skip("needs Python 3.12 or later")
+	}
 	for _, args := range [][]string{{"-B", "counter.py"}, {"-EB", "-S", "-X", "dev", "counter.py"}, {"-B", "-m", "counter"}} {
 		c := start(t, "counter", append([]string{"env", "python3"}, args...)...)
 		loseAnUpdate(t, c, "counter.py:10", "counter.py:11")
