@@ -35,7 +35,7 @@ func listScenarios() (rows [][2]string, _ error) {
 		return nil, err
 	}
 	for _, s := range all {
-		facts := "on " + describeSelector(s.For)
+		facts := "on " + s.For.String()
 		if names := suitesWith(s.Name, suites); names != nil {
 			facts += "; in " + strings.Join(names, ", ")
 		}
@@ -57,19 +57,4 @@ func suitesWith(scenario string, suites []*scenarios.Suite) (names []string) {
 		}
 	}
 	return names
-}
-
-// describeSelector says which backends a selector chooses.
-func describeSelector(s scenarios.Selector) string {
-	text := "any backend"
-	if len(s.Backends) > 0 {
-		text = strings.Join(s.Backends, ", ")
-	}
-	if len(s.Traits) > 0 {
-		text += " with " + strings.Join(s.Traits, " and ")
-	}
-	if len(s.Without) > 0 {
-		text += " without " + strings.Join(s.Without, " or ")
-	}
-	return text
 }
