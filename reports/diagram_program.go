@@ -169,7 +169,8 @@ func (d *programDiagram) addFault() {
 	begins, ends := strings.ToUpper(worklog.FaultWord(f.Kind)), "connected again"
 	switch f.Kind {
 	case worklog.Freeze:
-		begins, ends = "PAUSED", "RESUMED"
+		begins = "PAUSED"
+		ends = "RESUMED"
 	case worklog.Cut:
 		begins = "PARTITIONED"
 	}

@@ -180,7 +180,8 @@ func noLocalDeadline(e *evidence) *finding {
 	}
 	f := &finding{repair: localDeadline}
 	if last != nil {
-		f.cause, f.context = fmt.Sprintf("%s was partitioned after its %v, and did not stop when %s.", h.Process, last, end), calls{last}
+		f.cause = fmt.Sprintf("%s was partitioned after its %v, and did not stop when %s.", h.Process, last, end)
+		f.context = calls{last}
 	}
 	return f
 }

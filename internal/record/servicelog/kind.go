@@ -46,7 +46,8 @@ func (k Kind) Reword(text string) string {
 
 // Questions returns those that the test of this kind answers: the one about the state, and the one about liveness.
 func (k Kind) Questions() []worklog.Question {
-	state, liveness := "Are data and responses those of a serial run?", "Does a later request succeed?"
+	state := "Are data and responses those of a serial run?"
+	liveness := "Does a later request succeed?"
 	switch k {
 	case Job:
 		state, liveness = "Do two runs end like one after another?", worklog.RecoveryQuestion.Text

@@ -144,7 +144,8 @@ func (s *Stack) connect() {
 	var copies []string // of the service under test
 	for _, name := range slices.Sorted(maps.Keys(s.options.Copies)) {
 		if s.options.Copies[name] == s.source.Subject {
-			copies, s.copies[name] = append(copies, name), s.addPod("lockcheck-copy-"+name, "replica "+name, all[s.source.Subject], toFronts)
+			copies = append(copies, name)
+			s.copies[name] = s.addPod("lockcheck-copy-"+name, "replica "+name, all[s.source.Subject], toFronts)
 		}
 	}
 	for _, name := range names {

@@ -35,7 +35,8 @@ func (e *evidence) headline(p *checker.Property, c *cause) (anomaly, text string
 	case kind == servicelog.Error:
 		anomaly = e.serverError()
 	case kind == servicelog.WrongAnswers:
-		anomaly, joint = "Wrong response", ", and "
+		anomaly = "Wrong response"
+		joint = ", and "
 	case kind == servicelog.Damage && e.Kind != servicelog.Scheduler:
 		anomaly, joint = e.anomaly(c), ", and "
 	case kind == servicelog.HalfDone:
