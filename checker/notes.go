@@ -34,6 +34,10 @@ func (k *lock) noteLost(f *findingSet, i int) {
 		return
 	}
 	f.add(Lost, k.events(i), func() string {
+		if h.Ended < h.Confirmed {
+			return fmt.Sprintf("%s lost %s before it heard of the grant: it was told of the loss at %s, and the response that granted the lock came at %s",
+				k.owner(i), k.name(), formatMillis(h.Ended), formatMillis(h.Confirmed))
+		}
 		s := fmt.Sprintf("%s lost %s before releasing it: the lock was granted at %s, and the client believed that it held it %s",
 			k.owner(i), k.name(), formatMillis(h.Confirmed), k.describeBeliefEnd(i))
 		if h.Lease > 0 {
