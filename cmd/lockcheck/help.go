@@ -38,14 +38,62 @@ var helpTopics = map[string]struct{ title, command string }{
 	"service": {`The flags of "lockcheck run" for a service, a worker or a job.`, "program"},
 }
 
-// commandsTemplate replaces cobra's list of the root's commands. Only those of a group get a line each.
-const commandsTemplate = `{{if not .HasParent}}{{$all := .Commands}}{{range $group := .Groups}}
+// usageTemplate is the part of every help that follows the description. Of the root's commands, only those of a group get a line each.
+const usageTemplate = `Usage:
+{{- if .Runnable}}
+  {{.UseLine}}
+{{- end}}
+{{- if .HasAvailableSubCommands}}
+  {{.CommandPath}} [command]
+{{- end}}
 
-{{.Title}}{{range $all}}{{if eq .GroupID $group.ID}}
-  {{rpad .Name 10}} {{.Short}}{{end}}{{end}}{{end}}
+{{- if .Aliases}}
+
+Aliases:
+  {{.NameAndAliases}}
+{{- end}}
+
+{{- if .HasExample}}
+
+Examples:
+{{.Example}}
+{{- end}}
+
+{{- if not .HasParent}}
+{{- range $group := .Groups}}
+
+{{.Title}}
+{{- range $.Commands}}{{if eq .GroupID $group.ID}}
+  {{rpad .Name 10}} {{.Short}}
+{{- end}}{{end}}
+{{- end}}
 
 More commands:
- {{range $all}}{{if and .IsAvailableCommand (not .GroupID)}} {{.Name}}{{end}}{{end}}{{else if .HasAvailableSubCommands}}`
+ {{range .Commands}}{{if and .IsAvailableCommand (not .GroupID)}} {{.Name}}{{end}}{{end}}
+{{- else if .HasAvailableSubCommands}}
+
+Available Commands:
+{{- range .Commands}}{{if .IsAvailableCommand}}
+  {{rpad .Name .NamePadding}} {{.Short}}
+{{- end}}{{end}}
+{{- end}}
+
+{{- if .HasAvailableLocalFlags}}
+
+{{flagHelp .}}
+{{- end}}
+
+{{- if .HasAvailableInheritedFlags}}
+
+Global Flags:
+{{.InheritedFlags.FlagUsages | trimTrailingWhitespaces}}
+{{- end}}
+
+{{- if .HasAvailableSubCommands}}
+
+Use "{{.CommandPath}} [command] --help" for more information about a command.
+{{- end}}
+`
 
 // setHelp shortens the help of the root and of run, groups the flags, and adds the topics. The root must have its commands.
 func (a *app) setHelp(root *cobra.Command) {
@@ -55,13 +103,7 @@ func (a *app) setHelp(root *cobra.Command) {
 		}
 		return flagHelp(c, a.width())
 	})
-	usage := root.UsageTemplate()
-	commands := strings.Index(usage, "{{$cmds := .Commands}}")
-	beforeCommands := strings.TrimSuffix(usage[:commands], "{{if .HasAvailableSubCommands}}")
-	flags := strings.Index(usage, "{{if .HasAvailableLocalFlags}}")
-	afterFlags := strings.Index(usage, "{{if .HasAvailableInheritedFlags}}")
-	root.SetUsageTemplate(beforeCommands + commandsTemplate + usage[commands:flags] +
-		"{{if .HasAvailableLocalFlags}}\n\n{{flagHelp .}}{{end}}" + usage[afterFlags:])
+	root.SetUsageTemplate(usageTemplate)
 	a.addHelpTopics(root)
 }
 
