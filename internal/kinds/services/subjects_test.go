@@ -248,7 +248,7 @@ var families = []family{
 	}},
 	{name: "bank", folder: "bank", choose: chooseRoutes, subjects: []subject{
 		{"transfer.1.2 transfer.2.1", onlyRaces, reports.Violation, `got 500.*ERROR 40P01 \(deadlock\).*Harm error.*Trigger no fault.*Cause Deadlock`},
-		{"sign_up.close", onlyRaces, reports.Violation, `got no answer.*unique violation.*Harm error \(users\)`},
+		{"sign_up.close", onlyRaces, reports.Violation, `got no response.*unique violation.*Harm error \(users\)`},
 		{"sign_up.crash", onlyRaces, reports.Violation, `replica A crashed without a fault: cannot go on \(exit status 3\).*Harm error`},
 		{"sign_up.later sign_up.own refused=^599$", onlyRaces, reports.Pass, `serial run\? Yes`},
 		{"busy", "overtake", reports.Pass, `POST /busy got 500 when it could not get its lock`},

@@ -73,9 +73,20 @@ const (
 // Answer is the answer to a request.
 type Answer struct {
 	Outcome Outcome `json:"outcome"`
-	Status  string  `json:"status"` // such as "201", "exit status 1" or "no answer"
+	Status  string  `json:"status"` // such as "201", "exit status 1" or NoAnswer
 	// Body has a line NAME=VALUE for each field of a successful answer, unless all serial runs have that line.
 	Body string `json:"body,omitempty"`
+}
+
+// NoAnswer is the stored status of a request that got no response.
+const NoAnswer = "no answer"
+
+// ShownStatus returns the status in the words of reports.
+func (a Answer) ShownStatus() string {
+	if a.Status == NoAnswer {
+		return "no response"
+	}
+	return a.Status
 }
 
 // AnswerTable stands for the answers where a table is named, and StatusField for the status among their fields.
@@ -93,7 +104,7 @@ func (a Answer) String() string {
 	if len(shown) < len(fields) {
 		fields = append(shown, Varies)
 	}
-	return strings.TrimSpace(a.Status + " " + strings.Join(fields, " "))
+	return strings.TrimSpace(a.ShownStatus() + " " + strings.Join(fields, " "))
 }
 
 // Request is a request to a copy.

@@ -62,7 +62,7 @@ func (e *env) describe(x *attempt) string {
 	const longest = 200
 	said := e.hideOutput(cmp.Or(x.Reply.Said, requests.WithoutAssignments(x.Reply.Body)))
 	oneLine := []rune(strings.Join(strings.Fields(said), " "))
-	text := strings.TrimSuffix(x.Status+": "+string(oneLine[:min(len(oneLine), longest)]), ": ")
+	text := strings.TrimSuffix(x.ShownStatus()+": "+string(oneLine[:min(len(oneLine), longest)]), ": ")
 	if p := e.inspector.Process(x.Copy); p != nil && x.Outcome == servicelog.Unknown && p.Said.LastWords() != "" {
 		text += fmt.Sprintf(" (copy-%s.log: %s)", x.Copy, secret.HideFields(p.Said.LastWords()))
 	}

@@ -17,7 +17,7 @@ import (
 // Succeeded is the status of a run or a shell command that has not failed.
 const Succeeded = "exit status 0"
 
-var noAnswer = servicelog.Answer{Outcome: servicelog.Unknown, Status: "no response"}
+var noAnswer = servicelog.Answer{Outcome: servicelog.Unknown, Status: servicelog.NoAnswer}
 
 // Answers decides what a reply promises: that the request is done, that it was refused, or nothing.
 // It also decides which fields of a body are compared.
@@ -132,5 +132,5 @@ func (a *Answers) Quote(r Request) string {
 	const longest = 120
 	masked := secret.HideFields(a.hide(r.Reply.Body))
 	body := []rune(strings.Join(strings.Fields(masked), " "))
-	return strings.TrimSpace(a.ByStatus(r.Reply).Status + " " + string(body[:min(len(body), longest)]))
+	return strings.TrimSpace(a.ByStatus(r.Reply).ShownStatus() + " " + string(body[:min(len(body), longest)]))
 }

@@ -21,7 +21,7 @@ func TestByStatus(t *testing.T) {
 		{reply: Reply{Code: 500}, outcome: servicelog.Unknown, status: "500"},
 		{reply: Reply{Code: 503}, outcome: servicelog.Refused, status: "503 (refused)"},
 		{reply: Reply{Code: 200, Body: "sold out"}, outcome: servicelog.Refused, status: "200 (refused)"},
-		{reply: Reply{Code: -1}, outcome: servicelog.Unknown, status: "no response"},
+		{reply: Reply{Code: -1}, outcome: servicelog.Unknown, status: "no answer"},
 		{reply: Reply{Exit: "exit status 1"}, outcome: servicelog.Unknown, status: "exit status 1"},
 		{reply: Reply{}, outcome: servicelog.Done, status: Succeeded},
 	} {
