@@ -109,7 +109,7 @@ var families = []family{
 		{"b08-work-after-202", "", reports.Violation, `POST /mail was called 2 times instead of 1.*Trigger no fault`},
 		{"b09-sweeper RENAME=5:0.5", "", reports.Violation, `meters.billed is 10 instead of 20.*Trigger no fault.*No lock`},
 		{"b10-coupon-to-two RENAME=10:10000", onlyRaces, reports.Pass, `different rows of coupons, so two requests use the same row only by chance`},
-		{"b17-worker-renews-twice", "kill", reports.Violation, `subscriptions.expires_at is 2040-03-01\S* instead of 2040-01-31`},
+		{"b17-worker-renews-twice", "kill", reports.Violation, `subscriptions.expires_at is (2040-03-01\S* instead of 2040-01-31|2040-03-31\S* instead of 2040-03-01).*Handler not idempotent`},
 		{"b18-cron-on-both", "kill", reports.Pass, `a second run in turn repeats the work`},
 		{"ids-in-step", onlyRaces, reports.Pass, `effect of one run\? Yes`},
 		{"c02-outbox", "kill", reports.Pass, `serial run\? Yes`},
