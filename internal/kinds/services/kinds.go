@@ -16,10 +16,12 @@ type kindRules struct {
 
 	answers   bool // the copies answer requests
 	findsWork bool // the copies fetch their work themselves
+	// awaitsTimers means that the search may be over before a timer's first tick, and so must wait for it.
+	awaitsTimers bool
 }
 
 var kinds = map[kind.Kind]kindRules{
-	kind.Service:     {start: (*search).startWithControl, answers: true},
+	kind.Service:     {start: (*search).startWithControl, answers: true, awaitsTimers: true},
 	kind.Application: {start: (*search).startWithRecording, lanesPerCore: 0.5, answers: true},
 	kind.Job:         {start: (*search).startWithControl, lanesPerCore: 1},
 	kind.Worker:      {start: (*search).startWithControl, lanesPerCore: 2, findsWork: true},

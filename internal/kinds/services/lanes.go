@@ -148,6 +148,15 @@ func (l *lanes) locate(ctx context.Context, calls []execute.Blamed) []servicelog
 	return one.executor.Locate(ctx, calls...)
 }
 
+func (l *lanes) awaitTimers(ctx context.Context) (execute.Result, bool) {
+	one := <-l.idle
+	defer func() { l.idle <- one }()
+	if one.servers == nil || !one.executor.CanPlay() {
+		return execute.Result{}, false
+	}
+	return one.executor.AwaitTimers(ctx), true
+}
+
 func (l *lanes) withWorkshop(use func(explain.Workshop)) {
 	one := <-l.idle
 	defer func() { l.idle <- one }()

@@ -141,6 +141,11 @@ func (*rerun) room() int                { return 1 }
 func (*rerun) roomier() <-chan struct{} { return nil }
 func (*rerun) notes() []string          { return nil }
 
+// awaitTimers returns the last model of the recording, which has any timer that the recorded search has found.
+func (r *rerun) awaitTimers(context.Context) (execute.Result, bool) {
+	return execute.Result{Knowledge: r.model.Knowledge, Notes: r.model.Notes()}, r.complete
+}
+
 func (*rerun) wanted() int { return 1 }
 
 func (*rerun) openLane(context.Context, explore.Case, bool) (furtherLane, *execute.Application, error) {

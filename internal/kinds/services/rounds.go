@@ -29,7 +29,9 @@ type round struct {
 	explainer *explain.Explainer
 	playing   int         // the number of stories in progress
 	again     *plan.Story // the story with which the round was handed back, until it is played again
-	doubt     string      // why a round with routes cannot pass, or ""
+	doubt     string      // why the round cannot pass, or ""
+
+	awaitedTimers bool
 
 	// What the model knew after the latest story.
 	knowledge learn.Knowledge
@@ -184,6 +186,30 @@ func (s *search) beginRound(r *round, model execute.Result) {
 	r.hasModel = true
 	if r.IsMain() {
 		s.tally.Routes.Begin(r.Round, explain.Protection(p.Requests[0], p.Tables))
+	}
+}
+
+// mayLackTimer reports whether a round without further stories must still wait for the first tick of a timer.
+func (s *search) mayLackTimer(r *round) bool {
+	return s.rules.awaitsTimers && r.playing == 0 && !r.awaitedTimers && !r.queue.SkipsRepeats()
+}
+
+// awaitTimers adds the stories for a timer that has not run during the round.
+func (s *search) awaitTimers(ctx context.Context, r *round) {
+	r.awaitedTimers = true
+	if s.hasBudget() {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, s.test.Left())
+		defer cancel()
+	}
+	model, ok := s.executors.awaitTimers(ctx)
+	switch {
+	case !ok:
+	case model.Failure != nil:
+		r.doubt = "a timer ran after the last story, and could not be tested: " + model.Failure.Error()
+	default:
+		r.noteModel(model)
+		r.queue.Update(r.knowledge)
 	}
 }
 

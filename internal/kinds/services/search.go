@@ -38,6 +38,8 @@ type executors interface {
 	roomier() <-chan struct{}
 	// notes tells the user why fewer stories run at a time than expected.
 	notes() []string
+	// awaitTimers is execute.Executor.AwaitTimers. The result is false if no lane can wait.
+	awaitTimers(context.Context) (execute.Result, bool)
 
 	// wanted returns how many lanes the program should have.
 	wanted() int
@@ -153,7 +155,7 @@ func (s *search) next(ctx context.Context, idle bool) (explore.Case, bool) {
 	for ctx.Err() == nil {
 		s.background.collect()
 		for _, r := range slices.Clone(s.open) {
-			if story, ok := s.nextOf(r); ok {
+			if story, ok := s.nextOf(ctx, r); ok {
 				return s.caseOf(r, story), true
 			}
 		}
@@ -170,12 +172,16 @@ func (s *search) next(ctx context.Context, idle bool) (explore.Case, bool) {
 }
 
 // nextOf returns the next story of a round, if one can begin now. It ends a round that has no story left.
-func (s *search) nextOf(r *round) (story plan.Story, ok bool) {
+func (s *search) nextOf(ctx context.Context, r *round) (story plan.Story, ok bool) {
 	isBusy := r.HasRoutes() && r.playing > 0 // the track of such a round is a single lane
 	if !r.hasModel || isBusy {
 		return plan.Story{}, false
 	}
 	story, ok = r.take()
+	if !ok && s.mayLackTimer(r) {
+		s.awaitTimers(ctx, r)
+		story, ok = r.take()
+	}
 	switch {
 	case ok:
 		s.tally.Gate.Miss(r.Round, story) // until its verdict is counted

@@ -77,8 +77,8 @@ func (x instance) spec(t *testing.T, live bool) run.Spec {
 		if x.choose(c, x.subject.name); x.faults != "" {
 			c.Faults = strings.Split(x.faults, ",")
 		}
-		if c.IsService() && !strings.Contains(x.subject.name, "202") { // only these work seconds after their answer
-			c.Linger = time.Second
+		if c.IsService() {
+			c.Linger = x.linger()
 		}
 		if live {
 			needServers(t)
@@ -87,6 +87,17 @@ func (x instance) spec(t *testing.T, live bool) run.Spec {
 			x.needs(t, c)
 		}
 	})
+}
+
+// linger returns a short --linger, unless the subject begins its work late.
+func (x instance) linger() time.Duration {
+	switch name := x.subject.name; {
+	case strings.Contains(name, "202"), strings.Contains(name, "STARTS="):
+		return 0
+	case strings.Contains(name, "SLEEPS=3.5"): // the tick comes after the watch of the first request, and before the test may end
+		return 1750 * time.Millisecond
+	}
+	return time.Second
 }
 
 // specOf describes the program in a folder of testdata.

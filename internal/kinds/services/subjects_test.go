@@ -143,6 +143,7 @@ var families = []family{
 		{"quote QUEUE=blocking", onlyRaces, reports.Pass, `serial run\? Yes`},
 		{"subscribe TIMER=relay", "", reports.Violation, `both replicas did the work.*POST /mails was called 2 times instead of 1`},
 		{"use TIMER=sweep SLEEPS=3.5", "", reports.Violation, `meters.billed is 10 instead of 20`},
+		{"use TIMER=sweep STARTS=10", "", reports.Violation, `meters.billed is 10 instead of 20`},
 		{"use TIMER=sweep LOCKS=1", "", reports.Pass, `serial run\? Yes`},
 	}},
 	{name: "harmless", folder: "ordinary/*", choose: chooseCase, goesOn: true, subjects: []subject{

@@ -73,8 +73,14 @@ func (n *engine) play(ctx context.Context, events *history.Recorder, pace Pace, 
 		err = n.settleFailure(ctx, err)
 		n.reportStory(moves, nil, err)
 	}
-	result := Result{Knowledge: n.env.model.Knowledge, Notes: n.env.model.Notes(), Failure: n.hideSecrets(err), Application: app}
-	result.Tests = n.env.tests
+	result := n.resultWith(err)
+	result.Application = app
+	return result
+}
+
+// resultWith returns what the engine knows now. failure may be nil.
+func (n *engine) resultWith(failure error) Result {
+	result := Result{Knowledge: n.env.model.Knowledge, Notes: n.env.model.Notes(), Failure: n.hideSecrets(failure), Tests: n.env.tests}
 	if n.modelLost {
 		result.NoModel = result.Failure
 	}

@@ -117,6 +117,17 @@ func (x *Executor) Play(ctx context.Context, on *stage.Stage, sc *scenarios.Scen
 	return x.result.Failure
 }
 
+// AwaitTimers waits for a timer of a service that has not run so far, and adds its work to the model. Call it only after Play.
+// The end of ctx is a failure only if a timer has been noticed.
+func (x *Executor) AwaitTimers(ctx context.Context) Result {
+	n := x.engine
+	failure := n.modeller.afterAll(ctx)
+	if failure != nil {
+		failure = n.settleFailure(ctx, failure)
+	}
+	return n.resultWith(failure)
+}
+
 func withAbort(ctx context.Context, abort <-chan struct{}) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {

@@ -73,6 +73,8 @@ type modeller interface {
 	// may be nil, and returns the failure that counts.
 	afterStory(ctx context.Context, s *oracle.Story, failure error) error
 	afterVerdict(ctx context.Context, s *oracle.Story, failure error) error
+	// afterAll looks for work that the model lacks, once the planned stories have ended.
+	afterAll(context.Context) error
 }
 
 // fixedModel is a modeller whose model never changes. The function makes the serial runs.
@@ -89,6 +91,8 @@ func (fixedModel) afterStory(_ context.Context, _ *oracle.Story, failure error) 
 func (fixedModel) afterVerdict(_ context.Context, _ *oracle.Story, failure error) error {
 	return failure
 }
+
+func (fixedModel) afterAll(context.Context) error { return nil }
 
 func requireOnlyRound(round string) error {
 	if round != "" {

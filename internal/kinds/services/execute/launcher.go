@@ -14,8 +14,8 @@ import (
 // launcher starts copies, and keeps the traffic in step with them.
 type launcher struct {
 	env        *env
-	used       map[string]bool // the copies that have been sent a request since their start
-	lastStart  time.Time
+	used       map[string]bool  // the copies that have been sent a request since their start
+	lastStart  time.Time        // of any copy but A, which stories restart
 	startCalls servicelog.Calls // what the copies have sent while they started
 }
 
@@ -34,7 +34,9 @@ func (l *launcher) launch(ctx context.Context, name string) error {
 	if slices.Contains(e.copies.Names(), name) { // Start removes an optional companion that has failed
 		e.awaitIdle(ctx, name, e.config.Timeout/4) // many servers open their port before they load the application
 	}
-	l.lastStart = time.Now()
+	if name != a {
+		l.lastStart = time.Now()
+	}
 	l.startCalls = append(l.startCalls, e.traffic.TakeUnasked()...)
 	if !servicelog.IsCompanion(name) {
 		e.facts.Start = time.Since(began)

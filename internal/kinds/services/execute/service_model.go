@@ -102,6 +102,15 @@ func (m *serviceModeller) afterStory(ctx context.Context, s *oracle.Story, failu
 	return cmp.Or(m.learnTimer(ctx), oracle.Missed("%v", errTimer))
 }
 
+// afterAll waits for a timer that sleeps before its first tick, because the stories may have ended sooner.
+func (m *serviceModeller) afterAll(ctx context.Context) error {
+	m.timers.awaitFirstTick(ctx)
+	if !m.timers.needsLook(ctx) {
+		return nil
+	}
+	return m.learnTimer(ctx)
+}
+
 // afterVerdict checks whether a missed story is due to state in the copies. For example, a rate limit may begin only
 // now, and keep the request from the call that the story waits for.
 func (m *serviceModeller) afterVerdict(ctx context.Context, s *oracle.Story, failure error) error {

@@ -105,9 +105,14 @@ func (t *timerWatch) examine(unasked servicelog.Calls) {
 	}
 }
 
-// awaitSuspect waits for a suspect until the youngest copy has reached the given age.
+// awaitSuspect waits for a suspect until B and the companions have reached the given age.
 func (t *timerWatch) awaitSuspect(ctx context.Context, age time.Duration) {
 	t.env.watch.Await(ctx, age-time.Since(t.tools.launcher.lastStart), t.hasSuspect)
+}
+
+// awaitFirstTick waits for a suspect until each timer that --linger allows for has run once.
+func (t *timerWatch) awaitFirstTick(ctx context.Context) {
+	t.awaitSuspect(ctx, 2*t.env.config.Lingering()+second)
 }
 
 // checkStartCalls returns errTimer if there is a suspect. Many timers first run when their copy starts.
@@ -119,7 +124,7 @@ func (t *timerWatch) checkStartCalls(ctx context.Context) error {
 		if err := t.tools.restorer.restore(ctx); err != nil {
 			return err
 		}
-		t.awaitSuspect(ctx, 2*e.config.Lingering()+second)
+		t.awaitFirstTick(ctx)
 	}
 	if t.hasSuspect() {
 		return errTimer

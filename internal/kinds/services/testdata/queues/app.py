@@ -14,6 +14,7 @@ kv = redis_py.Redis(HOST, PORT, decode_responses=True)
 taken = itertools.count(1)
 served = itertools.count(1)
 HIDES, WAKES = os.getenv("HIDES"), os.getenv("WAKES")
+FIRST_TICK = time.monotonic() + float(os.getenv("STARTS", "0"))
 
 SCHEMA = """
 CREATE TABLE orders (id int PRIMARY KEY, status text); INSERT INTO orders VALUES (1, 'paid');
@@ -191,6 +192,8 @@ def wake_timers():
 
 
 def may_tick():
+    if time.monotonic() < FIRST_TICK:
+        return False
     if WAKES:
         return is_older(WAKES, 1.8)
     return not HIDES or has_rested()
