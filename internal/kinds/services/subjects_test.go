@@ -142,8 +142,10 @@ var families = []family{
 		{"comment TIMER=digest", "", reports.Pass, `serial run\? Yes`},
 		{"quote QUEUE=blocking", onlyRaces, reports.Pass, `serial run\? Yes`},
 		{"subscribe TIMER=relay", "", reports.Violation, `both replicas did the work.*POST /mails was called 2 times instead of 1`},
-		{"use TIMER=sweep SLEEPS=3.5", "", reports.Violation, `meters.billed is 10 instead of 20`},
-		{"use TIMER=sweep STARTS=10", "", reports.Violation, `meters.billed is 10 instead of 20`},
+		{"use TIMER=sweep SLEEPS=3.5", "", reports.Violation, lostUsage},
+		{"use TIMER=sweep STARTS=10", "", reports.Violation, lostUsage},
+		{"use TIMER=sweep STARTS=10 LAGS=5", "", reports.Violation, lostUsage},
+		{"use TIMER=sweep LAGS=1000", "", reports.Pass, `the timer that ran only in replica B`},
 		{"use TIMER=sweep LOCKS=1", "", reports.Pass, `serial run\? Yes`},
 	}},
 	{name: "harmless", folder: "ordinary/*", choose: chooseCase, goesOn: true, subjects: []subject{
@@ -367,3 +369,6 @@ var families = []family{
 		{"locked-index, backend=postgres-synchronous", "restart,failover", reports.Pass, `restart \d.*failover \d`},
 	}},
 }
+
+// lostUsage is the damage by a timer that is found late. Its first tick may bill a request before the data is saved.
+const lostUsage = `meters.billed is (10 instead of 20|20 instead of 30)`

@@ -123,6 +123,9 @@ func (e *env) completeModel(ctx context.Context, busy ...string) error {
 				"If its work comes more than %v later, raise --linger", name, e.config.Lingering()))
 		}
 	}
+	if e.model.Backlog.HasTimer(b) && !e.model.Backlog.HasTimer(a) {
+		e.noteUntested("the timer that ran only in replica B, because stories delay that of A: let it run in both replicas, soon after their start")
+	}
 	tables, _ := e.database.Tables(ctx) // only the advice on repairs needs the tables, so an error must not end the test
 	ofProcesses := e.inspector.Facts()
 	facts := e.facts

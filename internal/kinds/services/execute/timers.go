@@ -166,13 +166,17 @@ func (t *timerWatch) lookAtSuspect(ctx context.Context) (recurred bool, err erro
 	suspect := t.suspects[0]
 	t.suspects = nil
 	known := t.idle
-	hasRecurred := func() bool {
-		return slices.ContainsFunc(e.traffic.Calls(true), func(c *servicelog.Call) bool { return c.Shape == suspect.Shape })
+	repeats := func() servicelog.Calls {
+		return e.traffic.Calls(true).Where(func(c *servicelog.Call) bool { return c.Shape == suspect.Shape })
 	}
+	hasRecurred := func() bool { return len(repeats()) > 0 }
+	// Stories delay only the timer of A, whose first tick comes later than B's if A has been restarted.
+	lacksOnlyA := func() bool { return len(repeats().Of(b)) > 0 && len(repeats().Of(a)) == 0 }
 	if err := inOrder(ctx, t.tools.serial.reset, t.beginIdle); err != nil {
 		return false, err
 	}
 	e.watch.Await(ctx, e.model.Timers.SlowestPoll(), hasRecurred)
+	e.watch.Await(ctx, e.model.Timers.SlowestPoll(), func() bool { return !lacksOnlyA() })
 	sleep.For(ctx, second) // for the rest of the tick, and for the timer of the other copy
 	if err := t.endIdle(ctx); err != nil {
 		t.idle = known

@@ -15,6 +15,8 @@ taken = itertools.count(1)
 served = itertools.count(1)
 HIDES, WAKES = os.getenv("HIDES"), os.getenv("WAKES")
 FIRST_TICK = time.monotonic() + float(os.getenv("STARTS", "0"))
+if os.getenv("LOCKCHECK_COPY") == "A":
+    FIRST_TICK += float(os.getenv("LAGS", "0"))
 
 SCHEMA = """
 CREATE TABLE orders (id int PRIMARY KEY, status text); INSERT INTO orders VALUES (1, 'paid');
