@@ -184,6 +184,9 @@ func (c *client) take(ctx context.Context, session *concurrency.Session, key str
 		// The network may be down, so only an answer proves that another client holds the lock.
 		return c.lock(ctx, session, key, false)
 	}
+	if session.Ctx().Err() != nil {
+		return owner{}, fmt.Errorf("the session ended while the client waited for the lock: %w", err)
+	}
 	return owner{}, err
 }
 

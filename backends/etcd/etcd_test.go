@@ -51,6 +51,32 @@ func TestLeaseRevoked(t *testing.T) {
 	}
 }
 
+// A waiter whose lease ends must stop waiting, and say why.
+func TestLeaseRevokedWhileWaiting(t *testing.T) {
+	b, servers := cluster(t)
+	acquire(t, client(t, b, servers))
+	waiter, err := b.Open(t.Context(), backends.Config{Process: "B", Servers: servers, TTL: 6 * time.Second})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer waiter.Close()
+	admin := admin(t, servers)
+	queued := admin.Watch(t.Context(), "k/", clientv3.WithPrefix(), clientv3.WithCreatedNotify())
+	<-queued
+	failure := make(chan error)
+	go func() {
+		_, err := waiter.Acquire(t.Context(), "k", ttl)
+		failure <- err
+	}()
+	lease := clientv3.LeaseID((<-queued).Events[0].Kv.Lease)
+	if _, err := admin.Revoke(t.Context(), lease); err != nil {
+		t.Error(err)
+	}
+	if err := <-failure; err == nil || !strings.Contains(err.Error(), "the session ended while the client waited") {
+		t.Errorf("error %v, want the end of the session", err)
+	}
+}
+
 // A release must say whether there was something to release, and must not
 // delete the key of another grant. The library's Unlock does neither.
 func TestReleaseOfADeletedKey(t *testing.T) {
