@@ -2,6 +2,7 @@ package gate_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,6 +14,7 @@ const redisPy = python + "testdata/redis_py.py"
 var replicatedRedis = []string{"redis-replicated", "redis-sentinel", "redis-cluster"}
 
 // expect runs lockcheck, and checks its exit status and some texts of its output, whatever the line breaks.
+// A text may have alternatives, with "|" between them.
 func (l lock) expect(t *testing.T, args []string, wanted int, texts ...string) {
 	t.Helper()
 	out, status := l.run(t, args...)
@@ -21,8 +23,9 @@ func (l lock) expect(t *testing.T, args []string, wanted int, texts ...string) {
 		t.Errorf("exit status %d, want %d", status, wanted)
 	}
 	words := strings.Join(strings.Fields(out), " ")
+	isPrinted := func(text string) bool { return strings.Contains(words, text) }
 	for _, text := range texts {
-		if !strings.Contains(words, text) {
+		if !slices.ContainsFunc(strings.Split(text, "|"), isPrinted) {
 			t.Errorf("the output lacks %q", text)
 		}
 	}

@@ -35,7 +35,7 @@ func TestStoriesOfLibraries(t *testing.T) {
 		{story: "spring-kept-row", says: "Lock not freed by its release", fixed: "spring-integration-jdbc@7.1.1"},
 		{story: "spring-lost-interrupt", says: "Cancellation swallowed", fixed: "spring-integration-redis@7.2.1"},
 		{story: "redsync-late-clean-up", says: "Lock granted twice"},
-		{story: "redsync-shuffled-servers", says: "Data race", fixed: "redsync@4.15.0"},
+		{story: "redsync-shuffled-servers", says: "Data race|Lock not freed by its release", fixed: "redsync@4.15.0"}, // the race may misdirect a release
 		{story: "redisson-read-only", says: "counted too many acquires"},
 		{story: "redisson-unconfirmed", says: "counted too many acquires", fixed: "redisson"},
 		{story: "redisson-dead-waiter", says: "could not get a lock", fixed: "redisson-fair@4.9.0"},
