@@ -142,7 +142,7 @@ var families = []family{
 		{"comment TIMER=digest", "", reports.Pass, `serial run\? Yes`},
 		{"quote QUEUE=blocking", onlyRaces, reports.Pass, `serial run\? Yes`},
 		{"subscribe TIMER=relay", "", reports.Violation, `both replicas did the work.*POST /mails was called 2 times instead of 1`},
-		{"use TIMER=sweep SLEEPS=3.5", "", reports.Violation, lostUsage},
+		{"use TIMER=sweep SLEEPS=3.5", "", reports.Violation, `meters.billed is 10 instead of 20`},
 		{"use TIMER=sweep STARTS=10", "", reports.Violation, lostUsage},
 		{"use TIMER=sweep STARTS=10 LAGS=5", "", reports.Violation, lostUsage},
 		{"use TIMER=sweep LAGS=1000", "", reports.Pass, `the timer that ran only in replica B`},
