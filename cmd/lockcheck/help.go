@@ -38,7 +38,7 @@ var helpTopics = map[string]struct{ title, command string }{
 	"service": {`The flags of "lockcheck run" for a service, a worker or a job.`, "program"},
 }
 
-// usageTemplate is the part of every help that follows the description. Of the root's commands, only those of a group get a line each.
+// usageTemplate is the help after a command's description. In the root's help, a command gets its own line only if it is in a group.
 const usageTemplate = `Usage:
 {{- if .Runnable}}
   {{.UseLine}}

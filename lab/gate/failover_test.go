@@ -14,7 +14,7 @@ const redisPy = python + "testdata/redis_py.py"
 var replicatedRedis = []string{"redis-replicated", "redis-sentinel", "redis-cluster"}
 
 // expect runs lockcheck, and checks its exit status and some texts of its output, whatever the line breaks.
-// A text may have alternatives, with "|" between them.
+// A text such as "a|b" means that the output must have a or b.
 func (l lock) expect(t *testing.T, args []string, wanted int, texts ...string) {
 	t.Helper()
 	out, status := l.run(t, args...)

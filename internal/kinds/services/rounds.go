@@ -189,9 +189,12 @@ func (s *search) beginRound(r *round, model execute.Result) {
 	}
 }
 
-// mayLackTimer reports whether a round without further stories must still wait for the first tick of a timer.
-func (s *search) mayLackTimer(r *round) bool {
-	return s.rules.awaitsTimers && r.playing == 0 && !r.awaitedTimers && !r.queue.SkipsRepeats()
+// mustAwaitTimers reports whether a round with an empty queue must wait for timers now, before it ends.
+func (s *search) mustAwaitTimers(r *round) bool {
+	mayLackTimer := s.rules.awaitsTimers && !r.awaitedTimers
+	isIdle := r.playing == 0
+	endsWithDamage := r.queue.SkipsRepeats()
+	return mayLackTimer && isIdle && !endsWithDamage
 }
 
 // awaitTimers adds the stories for a timer that has not run during the round.

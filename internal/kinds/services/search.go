@@ -38,8 +38,8 @@ type executors interface {
 	roomier() <-chan struct{}
 	// notes tells the user why fewer stories run at a time than expected.
 	notes() []string
-	// awaitTimers is execute.Executor.AwaitTimers. The result is false if no lane can wait.
-	awaitTimers(context.Context) (execute.Result, bool)
+	// awaitTimers waits for a timer that has not run yet, and returns the updated model. ok is false if the lane is unusable.
+	awaitTimers(context.Context) (model execute.Result, ok bool)
 
 	// wanted returns how many lanes the program should have.
 	wanted() int
@@ -178,7 +178,7 @@ func (s *search) nextOf(ctx context.Context, r *round) (story plan.Story, ok boo
 		return plan.Story{}, false
 	}
 	story, ok = r.take()
-	if !ok && s.mayLackTimer(r) {
+	if !ok && s.mustAwaitTimers(r) {
 		s.awaitTimers(ctx, r)
 		story, ok = r.take()
 	}

@@ -81,7 +81,7 @@ type Answer struct {
 // NoAnswer is the stored status of a request that got no response.
 const NoAnswer = "no answer"
 
-// ShownStatus returns the status in the words of reports.
+// ShownStatus returns the status as reports print it. Only NoAnswer is printed differently.
 func (a Answer) ShownStatus() string {
 	if a.Status == NoAnswer {
 		return "no response"

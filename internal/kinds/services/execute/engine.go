@@ -78,7 +78,7 @@ func (n *engine) play(ctx context.Context, events *history.Recorder, pace Pace, 
 	return result
 }
 
-// resultWith returns what the engine knows now. failure may be nil.
+// resultWith returns a Result with the current model and with failure, which may be nil.
 func (n *engine) resultWith(failure error) Result {
 	result := Result{Knowledge: n.env.model.Knowledge, Notes: n.env.model.Notes(), Failure: n.hideSecrets(failure), Tests: n.env.tests}
 	if n.modelLost {

@@ -73,7 +73,7 @@ type modeller interface {
 	// may be nil, and returns the failure that counts.
 	afterStory(ctx context.Context, s *oracle.Story, failure error) error
 	afterVerdict(ctx context.Context, s *oracle.Story, failure error) error
-	// afterAll looks for work that the model lacks, once the planned stories have ended.
+	// afterAll is called when the planned stories have ended. It waits for a timer that the model lacks, and learns it.
 	afterAll(context.Context) error
 }
 

@@ -105,7 +105,7 @@ func (t *timerWatch) examine(unasked servicelog.Calls) {
 	}
 }
 
-// awaitSuspect waits for a suspect until B and the companions have reached the given age.
+// awaitSuspect waits for a suspect. It gives up once B and the companions have run for the time age.
 func (t *timerWatch) awaitSuspect(ctx context.Context, age time.Duration) {
 	t.env.watch.Await(ctx, age-time.Since(t.tools.launcher.lastStart), t.hasSuspect)
 }
