@@ -54,7 +54,7 @@ type Explainer struct {
 type outcome struct {
 	harms   []checker.Harm
 	results map[servicelog.Place]uint32 // of the calls of A and the companions
-	order   []servicelog.Place          // of the same calls
+	order   []servicelog.Place          // of the same calls, apart from those that may belong to the second request
 }
 
 // class is a set of stories that all end alike, so only one of them needs to be played.
@@ -77,7 +77,9 @@ func (e *Explainer) Remember(s plan.Story, r *reports.Run) {
 	if log := servicelog.Read(r.History.Other); log != nil && r.Status.Conclusive() {
 		own := log.Calls.Where(isOfFirst)
 		o.results = resultsOf(own)
-		o.order = placesOf(own.ByEffect())
+		shared := e.plan.CompanionsOfRival(s)
+		isCertainlyOwn := func(c *servicelog.Call) bool { return !slices.Contains(shared, c.Copy) }
+		o.order = placesOf(own.Where(isCertainlyOwn).ByEffect())
 		if holds, ok := e.plan.ClassOf(s, log); ok {
 			e.classes = append(e.classes, class{Class: holds, outcome: o})
 		}

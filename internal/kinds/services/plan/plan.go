@@ -50,6 +50,12 @@ func (p *Plan) CallsAroundHold(s Story) (calls servicelog.Calls, offset int) {
 	return r.Work, len(r.Steps)
 }
 
+// CompanionsOfRival returns the companions that serve the second request of a story. The log does not say for which
+// of the two requests such a companion has sent a call.
+func (p *Plan) CompanionsOfRival(s Story) []string {
+	return p.Requests[s.Pair[1]].Calls().Companions()
+}
+
 // hasHoldOf reports whether the held call of a story still exists. When the model gains a timer, the last calls of a request
 // may turn out to be the work of that timer.
 func (p *Plan) hasHoldOf(s Story) bool {

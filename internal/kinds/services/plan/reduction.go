@@ -110,10 +110,13 @@ func (p *Plan) overtakingOf(played Story, log *servicelog.Log) (_ overtaking, ok
 	o := p.afterRival(played.Pair)
 	o.from = played.Step
 	o.overtaken = log.Calls.Where(func(c *servicelog.Call) bool { return c.Copy != b })
-	d := o.during(log.Calls.Of(b), held.HeldUntil, o.rivals).dependence()
+	alike := holds{First: played.Step, Last: played.Step}
+	if len(p.CompanionsOfRival(played)) == 0 { // otherwise the calls of B are only a part of the rival
+		alike = o.during(log.Calls.Of(b), held.HeldUntil, o.rivals).dependence().equivalentHolds()
+	}
 	until := releaseIn(log)
 	return overtaking{
-		Class:  Class{Pair: played.Pair, holds: d.equivalentHolds()},
+		Class:  Class{Pair: played.Pair, holds: alike},
 		first:  o.overtaken,
 		second: log.Calls.Of(b).Where(func(c *servicelog.Call) bool { return c.Sent <= until }),
 	}, true

@@ -126,3 +126,33 @@ func TestABudgetAddsTheImpliedStories(t *testing.T) {
 		t.Errorf("the usual plan has %d stories, and a budget %d of %d", usual, withBudget, full)
 	}
 }
+
+// Each request has the inventory read and lower the stock, so the rival's write to the stock is no call of B.
+func TestAHoldInACompanionOfBothRequestsStandsOnlyForItself(t *testing.T) {
+	request := func(copyName string, at int64) servicelog.Calls {
+		calls := callsOf("UPDATE reservations; SELECT stock; UPDATE stock; UPDATE orders")
+		for n, sender := range []string{copyName, "inventory", "inventory", copyName} {
+			calls[n].Copy = sender
+			calls[n].Command = fmt.Sprint("call ", n)
+			calls[n].Sent += at
+			calls[n].Answered = calls[n].Sent
+		}
+		return calls
+	}
+	var profile learn.Profile
+	for _, c := range request(a, 0) {
+		profile.Steps = append(profile.Steps, learn.Step{Call: c})
+	}
+	p := New(&program.Config{Service: program.Service{Requests: []string{"POST /"}}}, learn.Knowledge{Requests: []learn.Profile{profile}})
+	held := request(a, 0)
+	held[2].HeldUntil = 20
+	held[2].Answered = 21
+	held[3].Sent = 22
+	held[3].Answered = 22
+	log := &servicelog.Log{Calls: slices.Concat(held[:3], request(b, 10), held[3:])}
+
+	class, ok := p.ClassOf(Story{Theme: Overtake, Step: 2}, log)
+	if !ok || class.contain(1) || !class.contain(2) || class.contain(3) {
+		t.Errorf("the hold between the read and the write stands for %+v (%v)", class, ok)
+	}
+}
