@@ -339,11 +339,27 @@ func (r *race) goOn(i int) <-chan struct{} {
 
 // acquireBeforeAnswer ends the pause, and holds back the next answer until the lock is acquired again.
 func (r *race) acquireBeforeAnswer(resume func()) {
+	if isClosed(r.lastWork(r.other)) { // a release that is still open holds the lock, so the pause must not grow
+		r.awaitLastAnswer()
+	}
 	letGo := r.holdNextAnswer(resume)
 	done := r.acquireIt(r.other)
 	if letGo != nil {
 		record.Remark(r.stage.Events, "after the pause, the proxy delayed the next response to the process until it had asked for the lock again")
 		r.idle(r.briefly(longestPause), done)
+		letGo()
+	}
+}
+
+// awaitLastAnswer returns when the subject's process gets no more answers, or after a limit. A library may clean up in
+// the background after its release has returned, and the answer to that is not the renewal's.
+func (r *race) awaitLastAnswer() {
+	end := time.Now().Add(r.briefly(longestPause))
+	for time.Now().Before(end) {
+		letGo := r.holdNextAnswer(func() {})
+		if letGo == nil {
+			return
+		}
 		letGo()
 	}
 }
