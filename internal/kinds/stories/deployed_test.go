@@ -46,7 +46,9 @@ func (l *agedLock) try(ctx context.Context, key string) (backends.Grant, error) 
 	granted, err := l.Eval(ctx, takeOnce, []string{key, "row-" + key}, owner, l.ttl.Milliseconds()).Bool()
 	switch {
 	case err != nil:
-		l.stuck[key] = l.flaw == "needs another client" && !strings.Contains(err.Error(), "refused")
+		_, isReply := errors.AsType[redis.Error](err) // with an error reply, get-errors would show the flaw before go-first
+		isCutOff := !isReply && !strings.Contains(err.Error(), "refused")
+		l.stuck[key] = l.flaw == "needs another client" && isCutOff
 		return backends.Grant{}, err
 	case !granted:
 		return backends.Grant{}, backends.ErrBusy
