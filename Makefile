@@ -119,7 +119,7 @@ compat-runs: clients/node/node_modules
 	$(GOTEST) $(TESTFLAGS) -count=1 -tags compat -run '^TestCompat' ./cmd/lockcheck ./locktest
 
 SLICE ?= 1/1
-gate: ## run a slice of all the checks that .ci/run leaves out, such as SLICE=3/31; the whole gate takes hours
+gate: ## run a slice of all the checks that .ci/run leaves out, such as SLICE=3/43; the whole gate takes hours
 	scripts/with-test-machine $(GO) run ./lab/slices run $(SLICE)
 
 BASE ?= HEAD
@@ -137,9 +137,9 @@ gate-locks gate-programs gate-scripts gate-containers gate-rest recordings: buil
 bin/templates:
 	mkdir -p $@
 
-# lab/gate/gate_test.go declares the GATEFLAGS.
+# One suite fills two cores, so several at once take longer, and lose their verdicts. lab/gate/gate_test.go declares the GATEFLAGS.
 gate-locks:
-	$(GATETEST) -parallel 3 ./lab/gate $(GATEFLAGS)
+	$(GATETEST) -parallel 1 ./lab/gate $(GATEFLAGS)
 
 gate-programs:
 	$(GATETEST) -run '$(PROGRAMS)' ./internal/kinds/services

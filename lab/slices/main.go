@@ -1,6 +1,6 @@
 // Command slices runs the slices of the gate, or says which of them a change touches. `make gate` and `make touched` run it.
 //
-//	slices run 3/31   runs one slice. With another total, such as 3/8, the slices are dealt into that many parts
+//	slices run 3/43   runs one slice. With another total, such as 3/8, the slices are dealt into that many parts
 //	slices touched    reads the names of changed files from standard input, one on each line
 package main
 

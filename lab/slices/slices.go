@@ -28,7 +28,7 @@ type slice struct {
 
 // gate has all slices. If one grows too long, raise the number of its area's parts, or move a lock of the catalogue.
 var gate = slices.Concat(
-	inParts(locks, 6),
+	inParts(locks, 18),
 	inParts(programs, 2),
 	inParts(scripts, 2),
 	inParts(containers, 1),

@@ -103,8 +103,8 @@ func TestTouched(t *testing.T) {
 	for files, want := range map[string]string{
 		"":                                 "no slice",
 		"CHANGELOG.md":                     "no slice",
-		"lab/gate/locks_test.go":           ": 1-6 (locks).",
-		"lab/gate/locks_test.go README.md": ": 1-6 (locks), 13 (docs).",
+		"lab/gate/locks_test.go":           ": 1-18 (locks).",
+		"lab/gate/locks_test.go README.md": ": 1-18 (locks), 25 (docs).",
 	} {
 		if got := touched(strings.Fields(files)); !strings.Contains(got, want) {
 			t.Errorf("%s: %q, want %q", files, got, want)
