@@ -137,7 +137,8 @@ gate-locks gate-programs gate-scripts gate-containers gate-rest recordings: buil
 bin/templates:
 	mkdir -p $@
 
-# One suite fills two cores, so several at once take longer, and lose their verdicts. lab/gate/gate_test.go declares the GATEFLAGS.
+# One suite fills two cores. Several at once take longer, and may end inconclusive.
+# lab/gate/gate_test.go declares the GATEFLAGS.
 gate-locks:
 	$(GATETEST) -parallel 1 ./lab/gate $(GATEFLAGS)
 

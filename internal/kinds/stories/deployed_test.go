@@ -46,7 +46,8 @@ func (l *agedLock) try(ctx context.Context, key string) (backends.Grant, error) 
 	granted, err := l.Eval(ctx, takeOnce, []string{key, "row-" + key}, owner, l.ttl.Milliseconds()).Bool()
 	switch {
 	case err != nil:
-		_, isReply := errors.AsType[redis.Error](err) // with an error reply, get-errors would show the flaw before go-first
+		// An error reply must not trigger the flaw, or the move get-errors would find it before the move go-first does.
+		_, isReply := errors.AsType[redis.Error](err)
 		isCutOff := !isReply && !strings.Contains(err.Error(), "refused")
 		l.stuck[key] = l.flaw == "needs another client" && isCutOff
 		return backends.Grant{}, err

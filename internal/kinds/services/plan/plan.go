@@ -50,8 +50,8 @@ func (p *Plan) CallsAroundHold(s Story) (calls servicelog.Calls, offset int) {
 	return r.Work, len(r.Steps)
 }
 
-// CompanionsOfRival returns the companions that serve the second request of a story. The log does not say for which
-// of the two requests such a companion has sent a call.
+// CompanionsOfRival returns the companions that serve the second request of a story. Such a companion may serve
+// the first request too, and the log does not say which of its calls belong to which request.
 func (p *Plan) CompanionsOfRival(s Story) []string {
 	return p.Requests[s.Pair[1]].Calls().Companions()
 }

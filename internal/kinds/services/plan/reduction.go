@@ -111,7 +111,7 @@ func (p *Plan) overtakingOf(played Story, log *servicelog.Log) (_ overtaking, ok
 	o.from = played.Step
 	o.overtaken = log.Calls.Where(func(c *servicelog.Call) bool { return c.Copy != b })
 	alike := holds{First: played.Step, Last: played.Step}
-	if len(p.CompanionsOfRival(played)) == 0 { // otherwise the calls of B are only a part of the rival
+	if len(p.CompanionsOfRival(played)) == 0 { // otherwise a companion, and not B, has sent some of the rival's calls
 		alike = o.during(log.Calls.Of(b), held.HeldUntil, o.rivals).dependence().equivalentHolds()
 	}
 	until := releaseIn(log)

@@ -127,7 +127,7 @@ func TestABudgetAddsTheImpliedStories(t *testing.T) {
 	}
 }
 
-// Each request has the inventory read and lower the stock, so the rival's write to the stock is no call of B.
+// The companion "inventory" reads and lowers the stock for both requests. So B's own calls lack the rival's write.
 func TestAHoldInACompanionOfBothRequestsStandsOnlyForItself(t *testing.T) {
 	request := func(copyName string, at int64) servicelog.Calls {
 		calls := callsOf("UPDATE reservations; SELECT stock; UPDATE stock; UPDATE orders")

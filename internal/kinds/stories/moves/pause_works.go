@@ -339,7 +339,8 @@ func (r *race) goOn(i int) <-chan struct{} {
 
 // acquireBeforeAnswer ends the pause, and holds back the next answer until the lock is acquired again.
 func (r *race) acquireBeforeAnswer(resume func()) {
-	if isClosed(r.lastWork(r.other)) { // a release that is still open holds the lock, so the pause must not grow
+	// Until the release has returned, the lock may still be held, and a longer pause could let its lease expire.
+	if isClosed(r.lastWork(r.other)) {
 		r.awaitLastAnswer()
 	}
 	letGo := r.holdNextAnswer(resume)
@@ -351,8 +352,8 @@ func (r *race) acquireBeforeAnswer(resume func()) {
 	}
 }
 
-// awaitLastAnswer returns when the subject's process gets no more answers, or after a limit. A library may clean up in
-// the background after its release has returned, and the answer to that is not the renewal's.
+// awaitLastAnswer waits, for a limited time, until the subject's process gets no more answers. A library may send a
+// clean-up request after its release has returned. The proxy must not hold that request's answer in place of the renewal's.
 func (r *race) awaitLastAnswer() {
 	end := time.Now().Add(r.briefly(longestPause))
 	for time.Now().Before(end) {
